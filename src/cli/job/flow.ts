@@ -51,9 +51,8 @@ export const flowCommand = defineJobCommand<FlowOptions>({
       await assertPresent(call, engine);
       const cores = new Map<string, QueueCore>();
       const queueOf = (name: string): FlowReader => {
-        const core =
-          cores.get(name) ?? new QueueCore(definitions?.find((each) => each.name === name) ?? name, borrowed(engine));
-        cores.set(name, core);
+        const source = definitions?.find((each) => each.name === name) ?? name;
+        const core = cores.getOrInsertComputed(name, () => new QueueCore(source, borrowed(engine)));
         return { core, codec: core[CONTEXT].codec };
       };
       const root = await findLatestRun(engine, queue, id);

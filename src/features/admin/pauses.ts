@@ -49,8 +49,7 @@ export async function readPausedChildren(
       return (await readFirstChildren(engine, job, { open })).children.map(placeOf);
     });
     const pauses = await readEach(children, (child) => tryRead(child, () => readPauses(engine, child)));
-    for (const [at, child] of children.entries())
-      for (const pause of pauses[at] ?? []) held.set(pause, held.get(pause) ?? child);
+    for (const [at, child] of children.entries()) for (const pause of pauses[at] ?? []) held.getOrInsert(pause, child);
     jobs.push(...children);
   }
   return [...held]

@@ -59,17 +59,15 @@ const GROUPS = new WeakMap<Engine, Map<Bytes, Group>>();
 /** Registers a worker. Returns `undefined` for the embedded engine. */
 export function addLocalWorker(engine: Engine, wakeKey: Bytes, worker: LocalWorker): SharedTraffic | undefined {
   if (engine.kind === "embedded") return undefined;
-  const groups = GROUPS.get(engine) ?? new Map<Bytes, Group>();
-  GROUPS.set(engine, groups);
-  const group = groups.get(wakeKey) ?? {
+  const groups = GROUPS.getOrInsertComputed(engine, () => new Map());
+  const group = groups.getOrInsertComputed(wakeKey, () => ({
     workers: new Set(),
     delaying: new Set(),
     arrivedAt: Number.NEGATIVE_INFINITY,
     isSignalOut: false,
     returnedCount: 0,
     returnedAt: 0,
-  };
-  groups.set(wakeKey, group);
+  }));
   group.workers.add(worker);
   return group;
 }

@@ -95,10 +95,8 @@ export class UnfinishedJobs {
   }
 
   #readStatus(queue: string): Promise<QueueStatus> {
-    const reading =
-      this.#statusReads.get(queue) ?? readStatus(this.#engine, queue).finally(() => this.#statusReads.delete(queue));
-    this.#statusReads.set(queue, reading);
-    return reading;
+    const read = () => readStatus(this.#engine, queue).finally(() => this.#statusReads.delete(queue));
+    return this.#statusReads.getOrInsertComputed(queue, read);
   }
 }
 

@@ -102,12 +102,8 @@ class KeyRing {
       const message = `The payload is encrypted under the key ${quote(id)}, which is not configured. Add it to keys`;
       throw new EchoMQError("unknown_key", message, { details: { keyId: id } });
     }
-    let secret = this.#secrets.get(id);
-    if (secret === undefined) {
-      secret = crypto.subtle.importKey("raw", raw, "AES-GCM", false, ["encrypt", "decrypt"]);
-      this.#secrets.set(id, secret);
-    }
-    return await secret;
+    const importKey = () => crypto.subtle.importKey("raw", raw, "AES-GCM", false, ["encrypt", "decrypt"]);
+    return await this.#secrets.getOrInsertComputed(id, importKey);
   }
 }
 

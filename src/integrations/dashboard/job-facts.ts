@@ -64,7 +64,7 @@ export async function readJobFacts(engine: Engine, job: JobPlace) {
 /** `wait:NAME` for each name of a message, and `step:NAME` for each step that can be completed by hand. */
 export function stepFacts(journal: StepJournal): Facts {
   const parts = new Map<string, unknown[]>();
-  const note = (name: string, ...values: unknown[]) => parts.get(name)?.push(values) ?? parts.set(name, [values]);
+  const note = (name: string, ...values: unknown[]) => parts.getOrInsert(name, []).push(values);
   for (const [name, entry] of [...journal.entries].sort(([, a], [, b]) => byStart(a, b))) {
     if (entry.state === "waiting" && entry.kind === "wait")
       for (const awaited of entry.for ?? []) note(`wait:${awaited}`, name, entry.startedAt);

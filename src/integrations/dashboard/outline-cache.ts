@@ -77,9 +77,8 @@ export class OutlineCache {
 
   #readOnce(job: JobPlace, key: string): Promise<Outline> {
     const start = () => readOutline(new StepCommands(this.#engine, job), "headers").then(inStartOrder);
-    const read = this.#reads.get(key) ?? withOutlineReader(undefined, start).finally(() => this.#reads.delete(key));
-    this.#reads.set(key, read);
-    return read;
+    const read = () => withOutlineReader(undefined, start).finally(() => this.#reads.delete(key));
+    return this.#reads.getOrInsertComputed(key, read);
   }
 
   #trim(): void {

@@ -32,14 +32,12 @@ export class StatusBoard {
   }
 
   of(scope: Scope): ConnectionStatus {
-    let status = this.#statuses.get(scope);
-    if (status === undefined) {
-      status = new Status(() => this.#site.causeOf(scope), this.#logger);
+    return this.#statuses.getOrInsertComputed(scope, () => {
+      const status = new Status(() => this.#site.causeOf(scope), this.#logger);
       status.set(this.#stateOf(scope), this.#ending?.error);
       status.notify();
-      this.#statuses.set(scope, status);
-    }
-    return status;
+      return status;
+    });
   }
 
   /** Call this whenever a server may have become reachable or unreachable. */

@@ -12,8 +12,7 @@ export function jobSnapshot<Job>(root: Job, encodingOf: EncodingOf): Job {
   const copyOf = (job: unknown): unknown => {
     if (typeof job !== "object" || job === null || Array.isArray(job)) return job;
     // The definition of a job is one of its symbols.
-    if (!copies.has(job)) copies.set(job, { ...job });
-    return copies.get(job);
+    return copies.getOrInsertComputed(job, () => ({ ...job }));
   };
   const copy = copyOf(root);
   // This also visits the copies that it adds, so a deep flow needs no recursion.

@@ -44,9 +44,7 @@ export class BatchingFlows extends Flows {
   protected override sendAdd(add: FlowAdd): Promise<Reply> {
     return new Promise((resolve, reject) => {
       if (this.#queued.size === 0) void Promise.resolve().then(() => this.#flush());
-      const queued = this.#queued.get(add.queue) ?? [];
-      queued.push({ add, leaseEnd: this.#leaseEnd, resolve, reject });
-      this.#queued.set(add.queue, queued);
+      this.#queued.getOrInsert(add.queue, []).push({ add, leaseEnd: this.#leaseEnd, resolve, reject });
     });
   }
 

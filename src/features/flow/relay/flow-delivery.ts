@@ -78,8 +78,7 @@ const latestPasses = new WeakMap<Engine, Map<string, SharedPass>>();
  * calls would otherwise deliver the results of them all.
  */
 export function deliverAll(engine: Engine, queue: string): Promise<DeliveryPass> {
-  const passes = latestPasses.get(engine) ?? new Map<string, SharedPass>();
-  latestPasses.set(engine, passes);
+  const passes = latestPasses.getOrInsertComputed(engine, () => new Map());
   const latest = passes.get(queue);
   if (latest?.hasBegun === false) return latest.ended;
   const begin = (): Promise<DeliveryPass> => {

@@ -21,9 +21,7 @@ const found = new WeakMap<SourceQueue, Promise<ColonKeyedRuns>>();
 
 /** Searches a queue once, so that every pass of the migration renames the same jobs. */
 export function colonKeyedRuns(source: SourceQueue): Promise<ColonKeyedRuns> {
-  const runs = found.get(source) ?? search(source);
-  found.set(source, runs);
-  return runs;
+  return found.getOrInsertComputed(source, search);
 }
 
 async function search(source: SourceQueue): Promise<ColonKeyedRuns> {

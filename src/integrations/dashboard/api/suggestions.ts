@@ -60,7 +60,7 @@ async function lastMessages({ outlines }: Services, queueName: string, ids: read
     const read = await outlines.read({ id, queueName });
     const entries = read === "gone" ? [] : [...read.journal.entries].sort(([, a], [, b]) => a.index - b.index);
     for (const [step, { for: names = [], message }] of entries) {
-      for (const name of names) last.set(name, last.get(name));
+      for (const name of names) last.getOrInsert(name, undefined);
       if (message !== undefined) last.set(message, { id, step });
     }
   }

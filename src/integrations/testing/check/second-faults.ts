@@ -43,6 +43,6 @@ export class SecondFaults {
   }
 
   #add(situation: string, plan: readonly string[]): void {
-    if (!this.#isSkipped(plan) && !this.plans.has(situation)) this.plans.set(situation, plan);
+    if (!this.#isSkipped(plan)) this.plans.getOrInsert(situation, plan);
   }
 }
