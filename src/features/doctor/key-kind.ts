@@ -15,23 +15,24 @@ export interface KeyKind {
   readonly valkey: string;
 }
 
-const PATTERNS: readonly (readonly [KeyType, RegExp])[] = [...KEY_TYPES]
-  .sort((a, b) => b.length - a.length)
-  .map((type) => [type, patternOf(type)]);
+const LONGEST_FIRST = KEY_TYPES.toSorted((a, b) => b.length - a.length);
+
+/** Built on demand, because most processes never need them. */
+const PATTERNS = new Map<KeyType, RegExp>();
 
 /** Classifies the suffix after `emq:{q}:`. Returns `undefined` for an unknown key. */
 export function keyKind(suffix: Bytes): KeyKind | undefined {
-  for (const [type, pattern] of PATTERNS) {
-    const match = pattern.exec(suffix);
+  for (const type of LONGEST_FIRST) {
+    const match = PATTERNS.getOrInsertComputed(type, patternOf).exec(suffix);
     if (match !== null) return { type, name: match[1] ?? "", valkey: KEY_VALKEY_TYPES[type] };
   }
   return undefined;
 }
 
 function patternOf(type: KeyType): RegExp {
-  const escaped = type.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&");
-  const source = escaped.replaceAll(/<(\w+)>/g, (_, part) =>
-    part === "id" ? "([A-Z]{3}[0-9A-Za-z]{11})" : "([^{}\\0]+)",
-  );
+  const source = type.replaceAll(/<(\w+)>|[^<]+/g, (text, part) => {
+    if (part === undefined) return RegExp.escape(text);
+    return part === "id" ? "([A-Z]{3}[0-9A-Za-z]{11})" : "([^{}\\0]+)";
+  });
   return new RegExp(`^${source}$`, "s");
 }
