@@ -264,10 +264,9 @@ export class RelayCore implements AsyncDisposable {
 
   async #sleep(ms: number): Promise<void> {
     if (this.#closing !== undefined) return;
-    const woken = new Promise<void>((resolve) => {
-      this.#wake = resolve;
-    });
-    await within(this.#clock, woken, ms);
+    const woken = Promise.withResolvers<void>();
+    this.#wake = woken.resolve;
+    await within(this.#clock, woken.promise, ms);
   }
 
   readonly #notify = (): void => {

@@ -243,11 +243,10 @@ export abstract class BlockingHub<Wait extends Pick<ReadonlySet<Bytes>, "has" | 
     this.#disarmTimer?.cancel();
     this.#backoffTimer?.cancel();
     if (this.wait !== undefined) {
-      const idle = new Promise<void>((resolve) => {
-        this.#onIdle = resolve;
-      });
+      const idle = Promise.withResolvers<void>();
+      this.#onIdle = idle.resolve;
       this.interrupt();
-      await within(this.options.ports.clock, idle, CLOSE_MS_MAX);
+      await within(this.options.ports.clock, idle.promise, CLOSE_MS_MAX);
     }
     this.endWait();
   }
