@@ -68,6 +68,8 @@ function wantsJson(args: readonly string[]): boolean {
 }
 
 function reportFailure(error: unknown, host: Host, args: readonly string[]): number {
+  // A command has failed, and then so has closing what it had opened. The first error says what went wrong.
+  if (error instanceof Error && "suppressed" in error) return reportFailure(error.suppressed, host, args);
   const isJson = wantsJson(args);
   const failure = failureOf(error);
   // The parser has already printed its message, unless suppressed.

@@ -32,15 +32,12 @@ export function readPemFile(flag: string, path: string, kind: "CERTIFICATE" | "P
 /** Reads a file or a pipe, one character per byte. */
 function readBounded(path: string): string {
   const buffer = Buffer.alloc(PEM_BYTES_MAX + 1);
-  const descriptor = openSync(path, "r");
-  try {
-    for (let length = 0; length < buffer.length;) {
-      const count = readSync(descriptor, buffer, length, buffer.length - length, null);
-      if (count === 0) return buffer.toString("latin1", 0, length);
-      length += count;
-    }
-    throw new RangeError(`it is larger than ${PEM_BYTES_MAX} bytes`);
-  } finally {
-    closeSync(descriptor);
+  using cleanUp = new DisposableStack();
+  const descriptor = cleanUp.adopt(openSync(path, "r"), closeSync);
+  for (let length = 0; length < buffer.length;) {
+    const count = readSync(descriptor, buffer, length, buffer.length - length, null);
+    if (count === 0) return buffer.toString("latin1", 0, length);
+    length += count;
   }
+  throw new RangeError(`it is larger than ${PEM_BYTES_MAX} bytes`);
 }

@@ -49,20 +49,17 @@ export const flowCommand = defineJobCommand<FlowOptions>({
     const { host, options, queue, id } = call;
     const tree = await withEngine(call, async (engine, definitions) => {
       await assertPresent(call, engine);
+      await using cleanUp = new AsyncDisposableStack();
       const cores = new Map<string, QueueCore>();
       const queueOf = (name: string): FlowReader => {
         const source = definitions?.find((each) => each.name === name) ?? name;
-        const core = cores.getOrInsertComputed(name, () => new QueueCore(source, borrowed(engine)));
+        const core = cores.getOrInsertComputed(name, () => cleanUp.use(new QueueCore(source, borrowed(engine))));
         return { core, codec: core[CONTEXT].codec };
       };
       const root = await findLatestRun(engine, queue, id);
       const request = { id: root, queueName: queue, depth: options.depth, maxChildren: options.children };
-      try {
-        const read = await readFlow({ engine, queueOf }, request);
-        return read && (await described(engine, read));
-      } finally {
-        await Promise.all([...cores.values()].map((core) => core.close()));
-      }
+      const read = await readFlow({ engine, queueOf }, request);
+      return read && (await described(engine, read));
     });
     if (tree === undefined) return reportNotStored(call, { id, queueName: queue, state: "absent" });
     writeOutput(call, report(tree), `${drawn(tree, host.out.columns).join("\n")}\n`);

@@ -79,14 +79,12 @@ const bullmqCommand = defineServerCommand<MigrateOptions>({
     const { options } = call;
     const prefixes = options.allPrefixes === true ? "all" : options.prefix;
     const from = openSource(call);
-    try {
-      // A scan waits for the connection without a time limit.
-      await firstContact(from).catch(throwWithSourceFlags);
-      const run = options.rollback === true ? runRollback : runMigration;
-      await run({ ...call, from, selection: { prefixes, names } });
-    } finally {
-      await from.close();
-    }
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(() => from.close());
+    // A scan waits for the connection without a time limit.
+    await firstContact(from).catch(throwWithSourceFlags);
+    const run = options.rollback === true ? runRollback : runMigration;
+    await run({ ...call, from, selection: { prefixes, names } });
   },
 });
 
@@ -137,11 +135,9 @@ async function withSession<Result>(
     const session = new MigrationSession(() => borrowed(engine), {
       report: (error) => call.host.error.write(`${printable(String(error))}\n`),
     });
-    try {
-      return await work(session);
-    } finally {
-      await session.close(false);
-    }
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(() => session.close(false));
+    return await work(session);
   });
 }
 

@@ -11,7 +11,7 @@ export interface OpenDatabase {
   readonly database: PostgresPool | SqliteDatabase;
   /** The schema that the URL names, if the outbox tables are there. */
   findSchema?(): Promise<string | undefined>;
-  close(): unknown;
+  close(): Promise<void> | void;
 }
 
 const TIMEOUT_MS = 30_000;

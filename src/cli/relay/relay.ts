@@ -83,21 +83,15 @@ async function openAndRun(call: ServerCall<Flags>): Promise<void> {
   const { listen, pollInterval } = options;
   await withEngine({ ...call, logger: hostLogger(host) }, async (engine) => {
     const opened = openDatabase(options.database ?? host.env["DATABASE_URL"] ?? "");
-    try {
-      const relay = new RelayCore(borrowed(engine), {
-        database: opened.database,
-        databaseSchema: options.databaseSchema ?? (await opened.findSchema?.().catch(throwUnreadable)),
-        listen,
-        ...(pollInterval === undefined ? {} : { pollInterval }),
-      });
-      try {
-        await relayUntilSignal(call, relay, engine);
-      } finally {
-        await relay.close();
-      }
-    } finally {
-      await opened.close();
-    }
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(() => opened.close());
+    await using relay = new RelayCore(borrowed(engine), {
+      database: opened.database,
+      databaseSchema: options.databaseSchema ?? (await opened.findSchema?.().catch(throwUnreadable)),
+      listen,
+      ...(pollInterval === undefined ? {} : { pollInterval }),
+    });
+    await relayUntilSignal(call, relay, engine);
   });
 }
 

@@ -45,25 +45,23 @@ The run clears the script cache (SCRIPT FLUSH) and kills its own connections, so
 async function conformance(options: ConformanceCommandOptions, host: Host): Promise<number> {
   const { url, queue, json } = options;
   const lease = connect(connectionOf(url, options));
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => lease.release());
   const lines: string[] = [];
-  try {
-    await firstReply(lease.engine.ready(), host, url);
-    const isServer = lease.engine.kind === "valkey";
-    const { EnginePort } = await import("#conformance/engine-port");
-    const { runConformance } = await import("#conformance/runner");
-    const port = new EnginePort({
-      engine: lease.engine,
-      ...(isServer ? { open: () => openAnother(url, options) } : {}),
-    });
-    const report = await runConformance(port, {
-      print: (line) => (json === true ? void lines.push(line) : host.out.write(`${coloured(line, host.out)}\n`)),
-      ...(queue === undefined ? {} : { queue }),
-    });
-    if (json === true) host.out.write(`${JSON.stringify({ url: safeUrl(url), ...report, lines })}\n`);
-    return report.failed.length === 0 ? EXIT.ok : EXIT.failed;
-  } finally {
-    await lease.release();
-  }
+  await firstReply(lease.engine.ready(), host, url);
+  const isServer = lease.engine.kind === "valkey";
+  const { EnginePort } = await import("#conformance/engine-port");
+  const { runConformance } = await import("#conformance/runner");
+  const port = new EnginePort({
+    engine: lease.engine,
+    ...(isServer ? { open: () => openAnother(url, options) } : {}),
+  });
+  const report = await runConformance(port, {
+    print: (line) => (json === true ? void lines.push(line) : host.out.write(`${coloured(line, host.out)}\n`)),
+    ...(queue === undefined ? {} : { queue }),
+  });
+  if (json === true) host.out.write(`${JSON.stringify({ url: safeUrl(url), ...report, lines })}\n`);
+  return report.failed.length === 0 ? EXIT.ok : EXIT.failed;
 }
 
 /**

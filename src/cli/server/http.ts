@@ -72,21 +72,20 @@ async function run(call: ServerCall<Options>): Promise<void> {
   const { createHttpApi } = await import("../../integrations/http/index.ts");
   const logger = hostLogger(host);
   const engine = openCallEngine({ ...call, logger });
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => flushSpans(options));
+  cleanUp.defer(() => engine.close());
   const queues: Queue[] = [];
-  try {
-    for (const source of new Set(served))
-      queues.push(new Queue(source, { connection: engine, logger, ...tracingOf(options) }));
-    const api = createHttpApi({ queues, token, bodyLimit: options.bodyLimit, logger });
-    await firstContactOrWarn(engine, logger);
-    const { server, url } = await listenHttp(api.node, options);
-    const drain = new ServerDrain(server, engine.ports.clock);
-    writeOutput(call, { url }, `API:     ${url}\nOpenAPI: ${url}openapi.json\n`);
-    await untilSignal(call);
-    const allowStreams = endStreams();
-    await drain.close(WORKER_CLOSE_MS_DEFAULT).finally(allowStreams);
-  } finally {
-    await Promise.all(queues.map((queue) => queue.close()));
-    await engine.close();
-    await flushSpans(options);
-  }
+  // Together, because each may wait out an outage.
+  cleanUp.defer(async () => void (await Promise.all(queues.map((queue) => queue.close()))));
+  for (const source of new Set(served))
+    queues.push(new Queue(source, { connection: engine, logger, ...tracingOf(options) }));
+  const api = createHttpApi({ queues, token, bodyLimit: options.bodyLimit, logger });
+  await firstContactOrWarn(engine, logger);
+  const { server, url } = await listenHttp(api.node, options);
+  const drain = new ServerDrain(server, engine.ports.clock);
+  writeOutput(call, { url }, `API:     ${url}\nOpenAPI: ${url}openapi.json\n`);
+  await untilSignal(call);
+  const allowStreams = endStreams();
+  await drain.close(WORKER_CLOSE_MS_DEFAULT).finally(allowStreams);
 }

@@ -6,18 +6,16 @@ import type { CommandContext } from "../command-context.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { Host } from "../host.ts";
 
-/** An active signal listener. */
-export interface InterruptWatch {
+/** An active signal listener. Disposing of it restores default signal handling. */
+export interface InterruptWatch extends Disposable {
   /** Fires at the first Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal;
-  /** Restores default signal handling. */
-  end(): void;
 }
 
 export function watchInterrupt(host: Host): InterruptWatch {
   const stopping = new AbortController();
   const end = host.onInterrupt(() => (stopping.signal.aborted ? host.abandon(EXIT.interrupted) : stopping.abort()));
-  return { signal: stopping.signal, end };
+  return { signal: stopping.signal, [Symbol.dispose]: end };
 }
 
 /** Resolves on the first signal, and sets the exit code for it. A second signal exits the process immediately. */

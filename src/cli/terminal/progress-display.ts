@@ -24,7 +24,7 @@ export class ProgressDisplay {
   readonly #stop: () => void;
   #lastLine = "";
 
-  /** Starts immediately and calls `progress` on each redraw. Stop it with {@link ProgressDisplay.end}. */
+  /** Starts immediately and calls `progress` on each redraw. Dispose of it to stop it. */
   constructor(host: Host, progress: () => Progress) {
     this.#host = host;
     this.#progress = progress;
@@ -32,7 +32,7 @@ export class ProgressDisplay {
   }
 
   /** Draws the final state and stops. Idempotent. */
-  end(): void {
+  [Symbol.dispose](): void {
     this.#stop();
     const { out } = this.#host;
     if (out.isTerminal) out.write(CLEAR_LINE);

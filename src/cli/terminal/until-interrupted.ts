@@ -24,9 +24,9 @@ export async function untilInterrupted<Result>(
   host: Host,
   { shownOn, progress, work }: LongWork<Result>,
 ): Promise<{ done: number; result: Result | undefined }> {
-  const watch = watchInterrupt(host);
+  using watch = watchInterrupt(host);
   let done = 0;
-  const display = shownOn === undefined ? undefined : new ProgressDisplay(shownOn, () => progress(done));
+  using _ = shownOn === undefined ? undefined : new ProgressDisplay(shownOn, () => progress(done));
   try {
     const result = await work((now) => {
       done = now;
@@ -36,8 +36,5 @@ export async function untilInterrupted<Result>(
   } catch (error) {
     if (error !== watch.signal.reason) throw error;
     return { done, result: undefined };
-  } finally {
-    display?.end();
-    watch.end();
   }
 }

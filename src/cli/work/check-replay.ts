@@ -78,10 +78,10 @@ async function withProgress(
 ): Promise<ReplayReport> {
   let read = 0;
   const progress = () => ({ share: undefined, text: read < PROGRESS_JOBS_MIN ? "" : `read ${jobCount(read)}` });
-  const display = new ProgressDisplay({ ...host, out: host.error }, progress);
+  using _ = new ProgressDisplay({ ...host, out: host.error }, progress);
   return await check((count) => {
     read = count;
-  }).finally(() => display.end());
+  });
 }
 
 async function checkExport(
@@ -91,14 +91,11 @@ async function checkExport(
 ): Promise<ReplayReport> {
   const { EmbeddedEngine } = await import("../../storage/embedded/embedded-engine.ts");
   const engine = new EmbeddedEngine({ ports: nodePorts() });
-  const queue = new QueueCore(source, borrowed(engine));
-  try {
-    await importChunks(engine, chunks, { queues: [queue.name] });
-    return await check(queue);
-  } finally {
-    await queue.close();
-    await engine.close();
-  }
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => engine.close());
+  await using queue = new QueueCore(source, borrowed(engine));
+  await importChunks(engine, chunks, { queues: [queue.name] });
+  return await check(queue);
 }
 
 function dataLines({ jobs, messages, schedulers, findings }: DataReport): string[] {

@@ -83,27 +83,20 @@ export class WorkRun {
   async untilSignal(): Promise<WorkSignal> {
     const { host, engine, closeMs, handler } = this.#options;
     let signal: WorkSignal | undefined;
-    const ends: (() => void)[] = [];
-    const signalled = new Promise<WorkSignal>((resolve) => {
-      const onSignal = (name: WorkSignal) => {
-        signal = name;
-        resolve(name);
-      };
-      ends.push(
-        host.onInterrupt((name) => (signal === undefined ? onSignal(name) : host.abandon(EXIT.interrupted))),
-        host.onOutputLost(() => onSignal("SIGPIPE")),
-      );
-    });
-    try {
-      if (handler instanceof HandlerHost) await Promise.race([signalled, handler.ready().catch(rejectModule)]);
-      if (signal !== undefined) return signal;
-      void this.#worker.run();
-      // A worker can fail to start on a healthy connection, if its ACL forbids storing the declared limits.
-      return await Promise.race([signalled, rejection(engine), this.#worker.waitUntilReady().then(() => signalled)]);
-    } finally {
-      await this.#worker.close({ timeout: closeMs });
-      for (const end of ends) end();
-    }
+    const { promise: signalled, resolve } = Promise.withResolvers<WorkSignal>();
+    const onSignal = (name: WorkSignal) => {
+      signal = name;
+      resolve(name);
+    };
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(host.onInterrupt((name) => (signal === undefined ? onSignal(name) : host.abandon(EXIT.interrupted))));
+    cleanUp.defer(host.onOutputLost(() => onSignal("SIGPIPE")));
+    cleanUp.defer(() => this.#worker.close({ timeout: closeMs }));
+    if (handler instanceof HandlerHost) await Promise.race([signalled, handler.ready().catch(rejectModule)]);
+    if (signal !== undefined) return signal;
+    void this.#worker.run();
+    // A worker can fail to start on a healthy connection, if its ACL forbids storing the declared limits.
+    return await Promise.race([signalled, rejection(engine), this.#worker.waitUntilReady().then(() => signalled)]);
   }
 }
 

@@ -131,37 +131,32 @@ async function work(call: QueueCall<WorkOptions>, module: string): Promise<void>
   const health = options.health === undefined ? undefined : await serveHealth(options.health, sources);
   const isJson = options.json === true;
   const print = (text: string) => (isJson ? undefined : host.out.write(`${text}\n`));
-  try {
-    const engine = openCallEngine({ ...call, logger });
-    try {
-      if (health !== undefined) metrics = queueMetrics(engine, queue);
-      const { concurrency, silenceWarnings = [] } = options;
-      run = new WorkRun({
-        queue: source,
-        handler,
-        engine,
-        host,
-        worker: { queues: definitions ?? [], concurrency, logger, silenceWarnings, ...tracingOf(options) },
-        closeMs: options.timeout,
-        onNote: isJson
-          ? undefined
-          : ({ kind, text }) => print(`${paint(host.out, kind === "dead" ? "bad" : "note", kind)}  ${text}`),
-      });
-      print(`working on ${printable(queue)} with ${printable(module)}, ${concurrency} at once`);
-      if (health !== undefined) print(`health at ${health.url}`);
-      const stopPrinting = printCounts(run.tally, host, print);
-      const signal = await run.untilSignal().finally(stopPrinting);
-      if (isJson) writeJson(host, { queue, signal, ...run.tally });
-      else print(`closed  ${tallyText(run.tally)}`);
-      call.setExitCode(EXIT_OF[signal]);
-    } finally {
-      await engine.close();
-    }
-  } finally {
-    await health?.close();
-    if (typeof metrics === "object") metrics.stop();
-    await flushSpans(options);
-  }
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => flushSpans(options));
+  cleanUp.defer(() => (typeof metrics === "object" ? metrics.stop() : undefined));
+  cleanUp.defer(() => health?.close());
+  const engine = openCallEngine({ ...call, logger });
+  cleanUp.defer(() => engine.close());
+  if (health !== undefined) metrics = queueMetrics(engine, queue);
+  const { concurrency, silenceWarnings = [] } = options;
+  run = new WorkRun({
+    queue: source,
+    handler,
+    engine,
+    host,
+    worker: { queues: definitions ?? [], concurrency, logger, silenceWarnings, ...tracingOf(options) },
+    closeMs: options.timeout,
+    onNote: isJson
+      ? undefined
+      : ({ kind, text }) => print(`${paint(host.out, kind === "dead" ? "bad" : "note", kind)}  ${text}`),
+  });
+  print(`working on ${printable(queue)} with ${printable(module)}, ${concurrency} at once`);
+  if (health !== undefined) print(`health at ${health.url}`);
+  const stopPrinting = printCounts(run.tally, host, print);
+  const signal = await run.untilSignal().finally(stopPrinting);
+  if (isJson) writeJson(host, { queue, signal, ...run.tally });
+  else print(`closed  ${tallyText(run.tally)}`);
+  call.setExitCode(EXIT_OF[signal]);
 }
 
 /** Prints counts periodically. Returns a function that stops it. */

@@ -125,6 +125,23 @@ describe("with a server", () => {
     expect(asked.map(({ url }) => url)).toEqual(["valkey://from-env", "valkey://from-line"]);
   });
 
+  it.each([
+    ["the command has failed too", true, "permission"],
+    ["nothing else has failed", false, "disconnected"],
+  ])("reports the first error if closing the connection fails, and %s", async (_, isDenied, code) => {
+    const store = setupStore();
+    const openEngine: OpenEngine = (request) => {
+      const deny = () => Promise.reject(new EchoMQError("permission", "NOPERM"));
+      const close = () => Promise.reject(new EchoMQError("disconnected", "lost"));
+      return { ...store.openEngine(request), close, ...(isDenied && { act: deny, command: deny }) };
+    };
+    const { code: exitCode, err } = await run(["counts", "mail"], {
+      env: { ECHOMQ_URL: "valkey://store" },
+      openEngine,
+    });
+    expect([exitCode, err]).toEqual([1, expect.stringMatching(new RegExp(`^echomq: .* \\[${code}\\]\\n$`))]);
+  });
+
   it("passes the protocol version to the connection", async () => {
     const { asked, openEngine } = setupRejection();
     const env = { ECHOMQ_URL: "valkey://store" };

@@ -35,7 +35,7 @@ describe("without a terminal", () => {
 
   it("ends with the final state", () => {
     const { host, display, stopCount } = setup();
-    display.end();
+    display[Symbol.dispose]();
     expect(host.stdout()).toBe("50 of 200 jobs have been added\n");
     expect(stopCount()).toBe(1);
   });
@@ -58,7 +58,7 @@ describe("on a terminal", () => {
   it("clears the bar at the end", () => {
     const { host, display, tick } = setup(80);
     tick();
-    display.end();
+    display[Symbol.dispose]();
     expect(host.stdout().endsWith(CLEAR_LINE)).toBe(true);
   });
 });
