@@ -91,7 +91,7 @@ const textOf = (parts: Parts = []) =>
 
 /** The hover on the last name in `code`, where that first occurs. */
 function hover(code: string) {
-  const at = new RegExp(`${code.replaceAll(/[.(]/g, "\\$&")}(?!\\w)`).exec(SOURCE)!.index + code.search(/\w+\W*$/);
+  const at = new RegExp(`${RegExp.escape(code)}(?!\\w)`).exec(SOURCE)!.index + code.search(/\w+\W*$/);
   const { displayParts, documentation, tags = [] } = service.getQuickInfoAtPosition(FILE, at);
   const examples = tags.filter(({ name }) => name === "example").map(({ text }) => textOf(text));
   return { type: textOf(displayParts), text: textOf(documentation), examples };

@@ -25,7 +25,7 @@ function sentenceWith(part: string): string {
   return matches[0] ?? part;
 }
 
-const patternOf = (text: string) => text.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&").replaceAll(HOLE, ".*");
+const patternOf = (text: string) => text.split(HOLE).map(RegExp.escape).join(".*");
 
 it("every suggested command and claimed effect has a scenario", () => {
   const covered = new Set(SCENARIOS.flatMap(({ covers }) => covers.map(sentenceWith)));
