@@ -82,17 +82,14 @@ const programs = {
 
   /** A relay is blocked in the middle of its first batch. */
   async outbox() {
-    const { default: sqlite } = await import("node-sqlite3-wasm");
+    const { DatabaseSync } = await import("node:sqlite");
     const { Outbox, OutboxRelay, outboxMigration } = await import("echomq/outbox");
-    const file = new sqlite.Database();
-    file.exec(outboxMigration("sqlite"));
-    const prepare = (text) => ({
-      run: (...values) => file.run(text, values),
-      all: (...values) => file.all(text, values),
-    });
-    const database = { inTransaction: false, prepare };
+    const database = new DatabaseSync(":memory:");
+    database.exec(outboxMigration("sqlite"));
     const outbox = new Outbox(name);
-    for (let at = 0; at < 20; at++) outbox.add({ ...database, inTransaction: true }, "welcome", at);
+    database.exec("BEGIN");
+    for (let at = 0; at < 20; at++) outbox.add(database, "welcome", at);
+    database.exec("COMMIT");
     const relay = new OutboxRelay({ ...options, database });
     const relayed = new Promise((resolve) => relay.on("relayed", resolve));
     await nextTurn();

@@ -1,4 +1,4 @@
-/** The guide's recipe for `node:sqlite`, which needs a newer Node.js than the tests. Prints what happened. */
+/** The guide's recipe for `node:sqlite`. Prints what happened. */
 
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";

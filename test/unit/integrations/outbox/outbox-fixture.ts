@@ -1,6 +1,6 @@
-/** An outbox on virtual time. Its table is in SQLite for WebAssembly, which needs no compiler and starts quickly. */
+/** An outbox on virtual time. Its table is in a SQLite database in memory. */
 
-import wasm from "node-sqlite3-wasm";
+import { DatabaseSync } from "node:sqlite";
 import { onTestFinished } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { Outbox, type OutboxJobOptions, outboxMigration } from "../../../../src/integrations/outbox/index.ts";
@@ -14,7 +14,7 @@ export function failDeletes(text: string): void {
 
 export function outboxFixture() {
   const world = new FlowFixture();
-  const sqlite = new wasm.Database();
+  const sqlite = new DatabaseSync(":memory:");
   sqlite.exec(outboxMigration("sqlite"));
   onTestFinished(() => sqlite.close());
   // Hooks run in reverse order, so the relays close before their database.
@@ -22,14 +22,11 @@ export function outboxFixture() {
   /** The database with the interface of better-sqlite3. */
   const connect = (onStatement?: (text: string) => void) => ({
     get inTransaction() {
-      return sqlite.inTransaction;
+      return sqlite.isTransaction;
     },
     prepare(text: string) {
       onStatement?.(text);
-      return {
-        run: (...values: unknown[]) => sqlite.run(text, values as never),
-        all: (...values: unknown[]) => sqlite.all(text, values as never),
-      };
+      return sqlite.prepare(text);
     },
   });
   const jobsOf = (queue: string) => world.queue(queue).getJobs("pending", 0, 999, true);

@@ -44,7 +44,11 @@ it.each([{ code: "SQLITE_BUSY_SNAPSHOT" }, { errcode: 517 }])(
       if (text.startsWith("INSERT") && world.elapsedMs < 20) throw Object.assign(new Error("Locked"), busy);
     });
     await world.advance(20);
-    expect([await waiting("a"), errors, sqlite.get("PRAGMA busy_timeout")]).toEqual([[1], [], { timeout: 1234 }]);
+    expect([await waiting("a"), errors, sqlite.prepare("PRAGMA busy_timeout").get()]).toEqual([
+      [1],
+      [],
+      { timeout: 1234 },
+    ]);
   },
 );
 
@@ -74,7 +78,7 @@ it("finishes a batch whose relay stopped after deleting its rows", async () => {
   await first.relay.close();
   const { relayed, failed } = start();
   await world.settle();
-  expect([sqlite.all("SELECT * FROM echomq_outbox_batch"), relayed, failed]).toEqual([[], [], []]);
+  expect([sqlite.prepare("SELECT * FROM echomq_outbox_batch").all(), relayed, failed]).toEqual([[], [], []]);
 });
 
 it("does not repeat a job after it was suspended for longer than a finished batch's receipt lasts", async () => {
@@ -167,7 +171,7 @@ it.each([
   const { failed } = start();
   await world.settle();
   expect([await waiting("a"), failed]).toEqual([[1, 3, 4], [{ id: 2, queue: "a" }]]);
-  expect(sqlite.all("SELECT error FROM echomq_outbox")).toEqual([{ error: expect.stringContaining(reason) }]);
+  expect(sqlite.prepare("SELECT error FROM echomq_outbox").all()).toEqual([{ error: expect.stringContaining(reason) }]);
 });
 
 it.each([errorFromReply("NOPERM emq:{a}:pending"), new EchoMQError("full", "The queue is full")])(

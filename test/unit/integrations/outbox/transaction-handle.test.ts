@@ -14,7 +14,9 @@ const tagOf =
 
 function setup() {
   const outbox = outboxFixture();
-  const query: Query = async (text, values) => outbox.sqlite.run(text, values as never);
+  // PostgreSQL's `$1` is `?1` in SQLite.
+  const query: Query = async (text, values) =>
+    outbox.sqlite.prepare(text.replaceAll("$", "?")).run(...(values as never[]));
   return { ...outbox, query };
 }
 
@@ -51,7 +53,9 @@ it.each(Object.keys(HANDLES))("inserts through %s, and warns once outside a tran
     warnings.push(logger.messages("warn").length);
   }
   expect(warnings).toEqual([0, 1, 1]);
-  expect(sqlite.all("SELECT queue, count(*) AS count FROM echomq_outbox")).toEqual([{ queue: "a", count: 3 }]);
+  expect(sqlite.prepare("SELECT queue, count(*) AS count FROM echomq_outbox").all()).toEqual([
+    { queue: "a", count: 3 },
+  ]);
 });
 
 it.each([
@@ -72,5 +76,5 @@ it("with an async schema, keeps the order of the calls, and stores nothing inval
   await Promise.allSettled([undone, add(20), add(13), add(10), world.advance(100)]);
   start();
   await world.settle();
-  expect([await waiting("a"), sqlite.all("SELECT id FROM echomq_outbox")]).toEqual([[20, 10], []]);
+  expect([await waiting("a"), sqlite.prepare("SELECT id FROM echomq_outbox").all()]).toEqual([[20, 10], []]);
 });
