@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { findServer } from "../tools/server/find-server.mjs";
+import { findServer } from "../tools/server/find-server.ts";
 
 /** Under Valgrind, starting takes seconds of CPU time. */
 const READY_MS_MAX = 120_000;

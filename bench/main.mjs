@@ -4,13 +4,13 @@ import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
-import { COLUMNS } from "./columns.mjs";
+import { COLUMNS } from "./columns.ts";
 import { guard } from "./guard/guard.mjs";
 import { saveRow, saveSuite } from "./publish/save.mjs";
-import { tableOf } from "./report.mjs";
+import { tableOf } from "./report.ts";
 import { ROWS } from "./rows.mjs";
 import { EXIT_MISSED_TARGET } from "./runner/exit-codes.mjs";
-import { parseOptions, selectRows } from "./runner/options.mjs";
+import { parseOptions, selectRows } from "./runner/options.ts";
 import { installPeers } from "./runner/peers.mjs";
 import { describeRun, runRows } from "./runner/run-rows.mjs";
 

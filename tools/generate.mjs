@@ -26,7 +26,7 @@ import {
   replyTable,
   transitionTable,
 } from "./spec/tables.mjs";
-import { recordGenerated } from "./test/stale-generated.mjs";
+import { recordGenerated } from "./test/stale-generated.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 

@@ -1,10 +1,10 @@
 /** The process that runs one row with one library. The suite starts it with `startRemote`. */
 
 import { processorUs } from "../meter.mjs";
-import { ask, infoOf } from "../wire.mjs";
+import { ask, infoOf } from "../wire.ts";
 import { openCli } from "./caller/cli.mjs";
 import { openPython } from "./caller/python.mjs";
-import { ROWS } from "./rows.mjs";
+import { ROWS } from "./rows.ts";
 import { Scene } from "./scene.mjs";
 
 /** Many rows provoke failures, which EchoMQ would log and BullMQ would not. */

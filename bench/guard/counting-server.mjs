@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { SCRIPTS } from "../../dist/storage/valkey/scripts.generated.js";
 import { MODULE_PATH } from "../../tools/rust/module-path.mjs";
 import { startBenchServer } from "../bench-server.mjs";
-import { Exchange, infoOf } from "../wire.mjs";
+import { Exchange, infoOf } from "../wire.ts";
 
 /** Turns down the server's work that depends on elapsed time. The load decides which calls count as slow. */
 const QUIET = ["--hz", "1", "--slowlog-log-slower-than", "-1"];

@@ -9,7 +9,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Queue, Worker } from "../../dist/index.js";
 import { bundleProducer } from "../../tools/package/producer-bundle.ts";
 import { startBenchServer } from "../bench-server.mjs";
-import { infoOf } from "../wire.mjs";
+import { infoOf } from "../wire.ts";
 import { featureCosts } from "./feature-costs.mjs";
 import { overviewCosts } from "./overview-costs.mjs";
 import { problemCosts } from "./problem-costs.mjs";

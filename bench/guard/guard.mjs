@@ -8,12 +8,12 @@
 
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { COLUMNS, skipReason } from "../columns.mjs";
-import { writeFigures } from "../publish/figures.mjs";
+import { COLUMNS, skipReason } from "../columns.ts";
+import { writeFigures } from "../publish/figures.ts";
 import { ROWS } from "../rows.mjs";
-import { selectRows } from "../runner/options.mjs";
+import { selectRows } from "../runner/options.ts";
 import { runRows } from "../runner/run-rows.mjs";
-import { compare, countReliably, guardTable, isWithinBaseline } from "./compare.mjs";
+import { compare, countReliably, guardTable, isWithinBaseline } from "./compare.ts";
 import { featureCosts } from "./feature-costs.mjs";
 import { footprintCosts } from "./footprint-costs.mjs";
 import { growthCosts } from "./growth-costs.mjs";

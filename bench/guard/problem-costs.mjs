@@ -1,7 +1,7 @@
 /** Counts the commands of one `getProblems` call on a server, including those inside scripts. */
 
 import { Queue, Worker } from "../../dist/index.js";
-import { infoOf } from "../wire.mjs";
+import { infoOf } from "../wire.ts";
 
 const LANES = 10_000;
 

@@ -1,9 +1,9 @@
 /** The figures of the benchmark page: every row, the cost gate's footprint and every suite. */
 
 import { readFileSync } from "node:fs";
-import { END_OF_PAGE } from "../calls/tables.mjs";
-import { COLUMNS } from "../columns.mjs";
-import { conditionsOf, shown } from "../report.mjs";
+import { END_OF_PAGE } from "../calls/tables.ts";
+import { COLUMNS } from "../columns.ts";
+import { conditionsOf, shown } from "../report.ts";
 import { ROWS } from "../rows.mjs";
 import { table } from "../steps/table.mjs";
 import { groupBy, hasRow, readRow, readSuites } from "./results.mjs";

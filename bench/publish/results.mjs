@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
-import { labelOf, placeOf, versionsOf } from "../report.mjs";
+import { labelOf, placeOf, versionsOf } from "../report.ts";
 
 export const RESULTS = new URL("../results/", import.meta.url);
 

@@ -1,7 +1,7 @@
 /** Saves a result in results/ and updates the pages that show it. */
 
 import { writeFileSync } from "node:fs";
-import { writeFigures } from "./figures.mjs";
+import { writeFigures } from "./figures.ts";
 import { RESULTS, readSuiteRuns, runOf } from "./results.mjs";
 
 function writeJson(name, value) {

@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { MODULE_PATH } from "../../tools/rust/module-path.mjs";
 import { pin, startBenchServer, startServe } from "../bench-server.mjs";
-import { infoOf } from "../wire.mjs";
+import { infoOf } from "../wire.ts";
 import { startDelayProxy } from "./delay-proxy.mjs";
 
 const CLIENT = fileURLToPath(new URL("client.mjs", import.meta.url));

@@ -1,9 +1,9 @@
 /** Measures rows in rounds. The columns take turns, and a different one starts each round. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { findServer } from "../../tools/server/find-server.mjs";
-import { skipReason } from "../columns.mjs";
-import { loadNow, machineOf, rowResult, shown } from "../report.mjs";
+import { findServer } from "../../tools/server/find-server.ts";
+import { skipReason } from "../columns.ts";
+import { loadNow, machineOf, rowResult, shown } from "../report.ts";
 import { readPackage } from "./peers.mjs";
 import { runCell } from "./run-cell.mjs";
 

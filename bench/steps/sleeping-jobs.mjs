@@ -8,7 +8,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Queue, Worker } from "../../dist/index.js";
 import { processorUs, signal } from "../meter.mjs";
-import { ask, countedOf, infoOf } from "../wire.mjs";
+import { ask, countedOf, infoOf } from "../wire.ts";
 import { median, table, whole } from "./table.mjs";
 
 const QUEUE = "sleeping";

@@ -1,10 +1,10 @@
 /** Steps per second beside DBOS and OpenWorkflow, with disk syncing on for all and then off for all. */
 
 import { Client } from "pg";
-import { startPostgres } from "../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../tools/server/start-postgres.ts";
 import { startBenchServer } from "../bench-server.mjs";
 import { readPackage } from "../runner/peers.mjs";
-import { ask } from "../wire.mjs";
+import { ask } from "../wire.ts";
 import { startRemote } from "./remote.mjs";
 import { median, ratio, table, whole } from "./table.mjs";
 

@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { createRedisBackend, Queue, Worker } from "bullmq";
 import { createBackend } from "../../dist/integrations/bullmq/index.js";
 import { startBenchServer } from "../bench-server.mjs";
-import { spread } from "../report.mjs";
+import { spread } from "../report.ts";
 
 const [rounds = 3, jobs = 20_000] = process.argv.slice(2).map(Number);
 const BACKENDS = { bullmq: createRedisBackend, echomq: createBackend() };

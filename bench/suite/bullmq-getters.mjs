@@ -9,7 +9,7 @@ import { createRedisBackend, FlowProducer, Job, Queue, QueueGetters, Worker } fr
 import { Redis } from "iovalkey";
 import { createBackend } from "../../dist/integrations/bullmq/index.js";
 import { startBenchServer } from "../bench-server.mjs";
-import { spread } from "../report.mjs";
+import { spread } from "../report.ts";
 
 const [rounds = 5, jobs = 10_000] = process.argv.slice(2, 4).map(Number);
 const filter = new RegExp(process.argv[4] ?? "");

@@ -7,13 +7,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { startPostgres } from "../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../tools/server/start-postgres.ts";
 import { startBenchServer } from "../bench-server.mjs";
-import { ROWS } from "../calls/rows.mjs";
-import { SIDES, tablesOf } from "../calls/tables.mjs";
+import { ROWS } from "../calls/rows.ts";
+import { SIDES, tablesOf } from "../calls/tables.ts";
 import { installClient } from "../python/environments.mjs";
-import { loadNow } from "../report.mjs";
-import { checkNames, roundsOf } from "../runner/options.mjs";
+import { loadNow } from "../report.ts";
+import { checkNames, roundsOf } from "../runner/options.ts";
 import { takeTurns } from "../runner/take-turns.mjs";
 import { startRemote } from "../steps/remote.mjs";
 

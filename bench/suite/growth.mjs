@@ -11,7 +11,7 @@ import { startBenchServer } from "../bench-server.mjs";
 import { percentile, startMeter } from "../meter.mjs";
 import { startWorkflows, storing, WORKFLOWS } from "../steps/growing-workflows.mjs";
 import { table, whole } from "../steps/table.mjs";
-import { Exchange, infoOf } from "../wire.mjs";
+import { Exchange, infoOf } from "../wire.ts";
 
 const REPLAYS = 15;
 const HEADINGS = ["Work", "Size", "Runs", "Traffic, kB", "Server CPU, ms", "Client CPU, ms", "Longest call, ms"];

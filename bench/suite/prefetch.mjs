@@ -13,9 +13,9 @@ import { fileURLToPath } from "node:url";
 import { Queue, Worker } from "../../dist/index.js";
 import { startBenchServer } from "../bench-server.mjs";
 import { percentile } from "../meter.mjs";
-import { shown } from "../report.mjs";
+import { shown } from "../report.ts";
 import { JOB_NAME } from "../rows.mjs";
-import { infoOf } from "../wire.mjs";
+import { infoOf } from "../wire.ts";
 import { ordinaryWait, serveParent, startProcess } from "../work/worker-process.mjs";
 
 const FILE = fileURLToPath(import.meta.url);

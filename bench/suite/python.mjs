@@ -14,7 +14,7 @@ import { parseArgs } from "node:util";
 import { COMMITS } from "../../tools/release/build-release.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 import { installAll } from "../python/environments.mjs";
-import { spread } from "../report.mjs";
+import { spread } from "../report.ts";
 import { startDelayProxy } from "../runner/delay-proxy.mjs";
 import { takeTurns } from "../runner/take-turns.mjs";
 import { median, table, whole } from "../steps/table.mjs";

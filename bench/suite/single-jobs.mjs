@@ -8,7 +8,7 @@
 import { parseArgs } from "node:util";
 import { startBenchServer } from "../bench-server.mjs";
 import { ROWS } from "../rows.mjs";
-import { selectRows } from "../runner/options.mjs";
+import { selectRows } from "../runner/options.ts";
 import { median, printTable, ratioOf } from "../runner/ratios.mjs";
 import { runCell } from "../runner/run-cell.mjs";
 import { takeTurns } from "../runner/take-turns.mjs";

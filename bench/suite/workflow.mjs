@@ -5,7 +5,7 @@
 
 import { parseArgs } from "node:util";
 import { Client } from "pg";
-import { startPostgres } from "../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../tools/server/start-postgres.ts";
 import { startBenchServer } from "../bench-server.mjs";
 import { processorUs } from "../meter.mjs";
 import { roundTripTable } from "../network/round-trips.mjs";

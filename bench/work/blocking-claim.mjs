@@ -9,7 +9,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
 import { percentile, processorUs } from "../meter.mjs";
-import { Exchange } from "../wire.mjs";
+import { Exchange } from "../wire.ts";
 
 const PAYLOAD = "x".repeat(1024);
 const LEASE_MS = "60000";

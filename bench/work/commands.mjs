@@ -1,6 +1,6 @@
 /** The execution time of single protocol commands, without the network and the worker. */
 
-import { countedOf } from "../wire.mjs";
+import { countedOf } from "../wire.ts";
 
 /** The names under which `INFO commandstats` counts our commands. */
 export const COMMAND_NAMES = ["evalsha", "fcall", "emq.admit", "emq.enqueue", "emq.turn"];

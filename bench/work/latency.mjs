@@ -7,7 +7,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { percentile, signal } from "../meter.mjs";
 import { JOB_NAME, PAYLOAD } from "../rows.mjs";
-import { Exchange } from "../wire.mjs";
+import { Exchange } from "../wire.ts";
 import { keepTime, sharedNow } from "./metronome.mjs";
 import { addInFlight } from "./throughput.mjs";
 

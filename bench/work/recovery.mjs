@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { freePort } from "../bench-server.mjs";
 import { signal } from "../meter.mjs";
-import { ask } from "../wire.mjs";
+import { ask } from "../wire.ts";
 import { fill } from "./throughput.mjs";
 
 /** Jobs added during an outage. */

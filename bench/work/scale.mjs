@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { DEFINED_DEFAULTS, definedQueue, ownerOf } from "../defined-job.mjs";
 import { signal, startMeter, waitedMs } from "../meter.mjs";
 import { BULK, IN_FLIGHT, JOB_NAME, PAYLOAD } from "../rows.mjs";
-import { ask, infoOf } from "../wire.mjs";
+import { ask, infoOf } from "../wire.ts";
 import { commands } from "./commands.mjs";
 import { addInFlight, fill } from "./throughput.mjs";
 

@@ -2,7 +2,7 @@
 
 import { signal, startMeter } from "../meter.mjs";
 import { BULK, JOB_NAME, PAYLOAD, WARM_UP } from "../rows.mjs";
-import { countedOf } from "../wire.mjs";
+import { countedOf } from "../wire.ts";
 import { COMMAND_NAMES } from "./commands.mjs";
 
 /** The maximum number of unfinished flows. */

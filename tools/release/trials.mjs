@@ -7,7 +7,7 @@ import { connect } from "node:net";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
-import { findServer } from "../server/find-server.mjs";
+import { findServer } from "../server/find-server.ts";
 import { pythonWith, run } from "./run.mjs";
 
 const NODE_JOB = `

@@ -10,9 +10,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { isSource, nearestTests } from "./nearest-tests.mjs";
-import { describeMissing } from "./prerequisites.mjs";
-import { staleWarning } from "./stale-generated.mjs";
+import { isSource, nearestTests } from "./nearest-tests.ts";
+import { describeMissing } from "./prerequisites.ts";
+import { staleWarning } from "./stale-generated.ts";
 import { runVitest } from "./vitest.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));

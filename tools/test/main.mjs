@@ -1,5 +1,5 @@
 /**
- * Runs `npm test`, or the suite that `--suite` names. `plan.mjs` lists the suites.
+ * Runs `npm test`, or the suite that `--suite` names. `plan.ts` lists the suites.
  *
  * Every step runs even if an earlier one fails. Each step and each test counts once in the last line,
  * `N passed, N failed[, N skipped]`. A folder or `--shard=2/6` selects test files, and `--only=name,name` selects
@@ -12,8 +12,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { lackOfInstall } from "./install.mjs";
 import { runNativeSteps } from "./native.mjs";
-import { planOf } from "./plan.mjs";
-import { describeMissing, missingPrerequisite } from "./prerequisites.mjs";
+import { planOf } from "./plan.ts";
+import { describeMissing, missingPrerequisite } from "./prerequisites.ts";
 import { runVitest } from "./vitest.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
@@ -36,7 +36,7 @@ const SERVER_FLAGS = plan.isLong ? [] : ["--no-redis"];
 
 /** Each step's name, description, and Node.js program with arguments. */
 const STEPS = [
-  ["server", "a Valkey server is available", "tools/server/find-server.mjs", ...SERVER_FLAGS],
+  ["server", "a Valkey server is available", "tools/server/find-server.ts", ...SERVER_FLAGS],
   ["build", "the package compiles", bin("typescript/bin/tsc"), "-b"],
   ["build", "the dashboard bundles", "tools/package/build-ui.mjs"],
   ["build", "the package bundles", "tools/package/build.mjs"],

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { ask } from "../../wire.mjs";
+import { ask } from "../../wire.ts";
 import { everyJob, leaves, shows } from "../checks.mjs";
 import { dead, delayed, waiting } from "../given.mjs";
 import { JOB, QUEUE } from "../scene.mjs";

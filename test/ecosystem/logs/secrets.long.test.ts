@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { installPackages } from "../../support/install-packages.ts";
 import { serve } from "../providers/sdks.ts";
 

@@ -55,7 +55,7 @@ const firedWith = (alert: string) => (alert === "EchoMQMemoryFull" ? [alert, "Ec
 let promtool: string;
 
 beforeAll(() => {
-  const script = join(root, "tools/server/find-promtool.mjs");
+  const script = join(root, "tools/server/find-promtool.ts");
   promtool = execFileSync(process.execPath, [script], { encoding: "utf8" }).trim();
 }, 600_000);
 

@@ -80,7 +80,7 @@ it("the queries rank the steps, and no series has a step's own name", { timeout:
   };
   const file = join(tempFolder(), "test.yml");
   writeFileSync(file, JSON.stringify({ tests: [test] }));
-  const script = join(root, "tools/server/find-promtool.mjs");
+  const script = join(root, "tools/server/find-promtool.ts");
   const promtool = execFileSync(process.execPath, [script], { encoding: "utf8" }).trim();
   const { status, stdout, stderr } = spawnSync(promtool, ["test", "rules", file], { encoding: "utf8" });
   expect(status, stdout + stderr).toBe(0);

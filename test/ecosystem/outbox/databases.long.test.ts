@@ -10,7 +10,7 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
 import { postgresStore } from "../../../src/integrations/outbox/postgres-store.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { readText, root } from "../../project/tidy/repository.ts";
 import { startServer } from "../../support/server/start-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { buildChild } from "../../servers/crash/build-child.ts";
 import { rounds } from "../../support/random/rounds.ts";
 import { startServer } from "../../support/server/start-server.ts";

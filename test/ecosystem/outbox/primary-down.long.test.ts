@@ -6,7 +6,7 @@
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { closing } from "../../servers/integration/connection/everyday-use.ts";
 import { openEngine, recordingPorts } from "../../servers/integration/valkey/setup-engine.ts";
 import { startLopsidedCluster } from "../../support/server/lopsided-cluster.ts";

@@ -11,7 +11,7 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { Queue } from "../../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { root } from "../../project/tidy/repository.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 import { LIBRARIES, loadLibraries, loadNextOrms, loadOrms, NEXT_LIBRARIES } from "./libraries.ts";

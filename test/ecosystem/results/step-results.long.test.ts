@@ -9,7 +9,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { currentBuild } from "../../servers/upgrade/release.ts";
 import { installPackages } from "../../support/install-packages.ts";
 import { suiteFolder, tempFolder } from "../../support/temp-folder.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it, type TestContext } from "vitest";
 import { type Handler, isEchoMQError, Worker } from "../../../src/index.ts";
 import { createHttpApi } from "../../../src/integrations/http/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { CLIENT, openFixture, usePython } from "../../servers/python/python-fixture.ts";
 import { installPackages } from "../../support/install-packages.ts";
 

@@ -4,7 +4,7 @@
 
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { installTestingPackages, outputOf, PACKAGES } from "./run-node.ts";
 

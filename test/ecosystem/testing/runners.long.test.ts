@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { startPostgres } from "../../../tools/server/start-postgres.mjs";
+import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { installTestingPackages, JEST, outputOf, PACKAGES, VITEST } from "./run-node.ts";
 
 const TIMEOUT = "--testTimeout=120000";

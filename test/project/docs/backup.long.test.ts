@@ -7,7 +7,7 @@ import { expect, it } from "vitest";
 import { QueueKeys } from "../../../src/features/command/queue-keys.ts";
 import { defineQueue, Queue, typed, Worker } from "../../../src/index.ts";
 import { jobKey, scheduleKey, stepsKey } from "../../../src/transition/store/keys.ts";
-import { findServer } from "../../../tools/server/find-server.mjs";
+import { findServer } from "../../../tools/server/find-server.ts";
 import { closing, ownServer } from "../../servers/integration/connection/everyday-use.ts";
 import { recordingPorts } from "../../servers/integration/valkey/setup-engine.ts";
 import type { TestServer } from "../../support/server/start-server.ts";

@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { nodeProgram } from "../../../tools/test/node-program.mjs";
+import { nodeProgram } from "../../../tools/test/node-program.ts";
 import { root } from "../tidy/repository.ts";
 
 it.each([

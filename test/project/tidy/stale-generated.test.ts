@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { recordGenerated, staleWarning } from "../../../tools/test/stale-generated.mjs";
+import { recordGenerated, staleWarning } from "../../../tools/test/stale-generated.ts";
 
 const TRANSITION = "src/transition/job/cancel.ts";
 const SCRIPT = "lua/job/cancel.lua";

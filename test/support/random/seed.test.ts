@@ -4,7 +4,7 @@
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { randomFiles } from "../../../tools/test/random-files.mjs";
+import { randomFiles } from "../../../tools/test/random-files.ts";
 import { readText, root, trackedFiles } from "../../project/tidy/repository.ts";
 import { SEED, seedOf } from "./seed.ts";
 

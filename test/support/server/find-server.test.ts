@@ -26,7 +26,7 @@ function setup() {
     return path;
   };
   const find = (environment: Record<string, string>) => {
-    const entry = join(folder, "tools", "server", "find-server.mjs");
+    const entry = join(folder, "tools", "server", "find-server.ts");
     const args = ["--preserve-symlinks", "--preserve-symlinks-main", entry];
     const env = { PATH: join(folder, "bin"), ...environment };
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8" });

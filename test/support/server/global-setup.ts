@@ -3,7 +3,7 @@
  * and unit tests need no server. Only the long suite uses Redis.
  */
 
-import { findRedis, findServer } from "../../../tools/server/find-server.mjs";
+import { findRedis, findServer } from "../../../tools/server/find-server.ts";
 
 /** Vitest calls it before the first file. */
 export function setup(): void {

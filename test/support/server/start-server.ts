@@ -13,7 +13,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { findRedis, findServer } from "../../../tools/server/find-server.mjs";
+import { findRedis, findServer } from "../../../tools/server/find-server.ts";
 import { type ReplyValue, WireClient } from "./wire-client.ts";
 
 export interface ServerOptions {

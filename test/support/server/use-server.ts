@@ -5,7 +5,7 @@
  */
 
 import { afterAll, beforeAll } from "vitest";
-import { findRedis } from "../../../tools/server/find-server.mjs";
+import { findRedis } from "../../../tools/server/find-server.ts";
 import { type ClusterOptions, startCluster, type TestCluster } from "./start-cluster.ts";
 import { type ServerOptions, startServer, type TestServer } from "./start-server.ts";
 

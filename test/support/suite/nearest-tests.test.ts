@@ -1,7 +1,7 @@
 /** The tests that `npm run test:fast` chooses first in this repository. */
 
 import { expect, it } from "vitest";
-import { nearestTests } from "../../../tools/test/nearest-tests.mjs";
+import { nearestTests } from "../../../tools/test/nearest-tests.ts";
 import { root } from "../../project/tidy/repository.ts";
 
 it.each([

@@ -1,7 +1,7 @@
 /** What each test command runs. A mistake here would leave tests out without any failure. */
 
 import { describe, expect, it } from "vitest";
-import { planOf } from "../../../tools/test/plan.mjs";
+import { planOf } from "../../../tools/test/plan.ts";
 import { readText, root, trackedFiles } from "../../project/tidy/repository.ts";
 
 const FILES = trackedFiles().filter((path) => path.startsWith("test/") && path.endsWith(".ts"));

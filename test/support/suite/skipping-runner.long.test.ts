@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { describeMissing } from "../../../tools/test/prerequisites.mjs";
+import { describeMissing } from "../../../tools/test/prerequisites.ts";
 import { root } from "../../project/tidy/repository.ts";
 import { tempFolder } from "../temp-folder.ts";
 

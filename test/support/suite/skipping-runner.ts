@@ -1,7 +1,7 @@
 /** The Vitest runner of the quick suite. It skips the tests for which this machine lacks a prerequisite. */
 
 import { type RunnerTask, type RunnerTestSuite, TestRunner } from "vitest";
-import { missingPrerequisite } from "../../../tools/test/prerequisites.mjs";
+import { missingPrerequisite } from "../../../tools/test/prerequisites.ts";
 
 /* oxlint-disable import/no-default-export -- Vitest loads the default export */
 // biome-ignore lint/style/noDefaultExport: Vitest loads the default export

@@ -1,8 +1,8 @@
 /** A call that the suite `calls` does not time can become slow without anyone noticing. */
 
 import { expect, it } from "vitest";
-import { ROWS } from "../../../bench/calls/rows.mjs";
-import { tablesOf } from "../../../bench/calls/tables.mjs";
+import { ROWS } from "../../../bench/calls/rows.ts";
+import { tablesOf } from "../../../bench/calls/tables.ts";
 import { Lane } from "../../../src/features/lane/lane.ts";
 import { FlowProducer, Limiter, Queue } from "../../../src/index.ts";
 import { Outbox } from "../../../src/integrations/outbox/index.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { skipReason } from "../../../bench/columns.mjs";
+import { skipReason } from "../../../bench/columns.ts";
 import { REVISION } from "../../../src/protocol/revision.generated.ts";
 import { tempFolder } from "../../support/temp-folder.ts";
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { pages } from "../../../bench/publish/figures.mjs";
-import { lossesTo, summary, verdictOf } from "../../../bench/publish/summary.mjs";
+import { pages } from "../../../bench/publish/figures.ts";
+import { lossesTo, summary, verdictOf } from "../../../bench/publish/summary.ts";
 
 it("the README and the benchmark page show the saved results", () => {
   expect(pages()).toHaveLength(2);

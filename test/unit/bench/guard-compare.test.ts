@@ -1,7 +1,7 @@
 /** The guard reports increases that timing noise cannot explain. */
 
 import { describe, expect, it } from "vitest";
-import { compare, countReliably, guardTable, isWithinBaseline } from "../../../bench/guard/compare.mjs";
+import { compare, countReliably, guardTable, isWithinBaseline } from "../../../bench/guard/compare.ts";
 
 const baseline = { "add lua: commands a job": 1, "add lua: bytes to the server a job": 100, "add: server time": 0.5 };
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { parseOptions, selectRows } from "../../../bench/runner/options.mjs";
+import { parseOptions, selectRows } from "../../../bench/runner/options.ts";
 
 const ROWS = [
   {

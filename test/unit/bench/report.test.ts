@@ -1,7 +1,7 @@
 /** The figures of the bench: what is a median, what a ratio, and how both are shown. */
 
 import { describe, expect, it } from "vitest";
-import { loadBetween, machineOf, rowResult, shown, spread, tableOf } from "../../../bench/report.mjs";
+import { loadBetween, machineOf, rowResult, shown, spread, tableOf } from "../../../bench/report.ts";
 
 const versions = { echomq: "0.1.0", bullmq: "6.7.0", beeQueue: "2.0.0", valkey: "8.0.1", rounds: 3 };
 const machine = machineOf({ ...versions, isQuick: false, isBusy: false, load: 0.1 });

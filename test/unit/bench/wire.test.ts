@@ -1,7 +1,7 @@
 /** How the bare sockets of the bench read replies. */
 
 import { describe, expect, it } from "vitest";
-import { readReply } from "../../../bench/wire.mjs";
+import { readReply } from "../../../bench/wire.ts";
 
 describe("a reply", () => {
   it.each([

@@ -9,7 +9,7 @@ import { inspectQueue } from "../../../../src/features/doctor/doctor.ts";
 import { EventStream, FlowProducer, Queue, QueueEvents, StreamConsumer, Worker } from "../../../../src/index.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../../src/storage/valkey/valkey-engine.ts";
-import { findServer } from "../../../../tools/server/find-server.mjs";
+import { findServer } from "../../../../tools/server/find-server.ts";
 import { type Served, type ServedOptions, startServed } from "../../../support/server/start-served.ts";
 
 import { run, runJson } from "../../../unit/cli/run.ts";

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
-import { findServer } from "../../../../tools/server/find-server.mjs";
+import { findServer } from "../../../../tools/server/find-server.ts";
 import { startServed } from "../../../support/server/start-served.ts";
 
 const run = promisify(execFile);

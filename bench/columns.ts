@@ -4,25 +4,26 @@ import { existsSync, readFileSync } from "node:fs";
 import { REVISION } from "../dist/protocol/revision.generated.js";
 import { MODULE_PATH } from "../tools/rust/module-path.mjs";
 
-const LUA = { driver: "echomq", server: "valkey", settings: { native: "off" } };
-const EMBEDDED = { driver: "echomq", server: "none" };
+export interface Column {
+  readonly name: string;
+  readonly title: string;
+  /** A file in driver/. */
+  readonly driver: string;
+  /** Passed to the driver. */
+  readonly settings?: object;
+  readonly server: "valkey" | "module" | "serve" | "none";
+  readonly serverArgs?: readonly string[];
+  /** Waits for the disk on every write, so it runs fewer jobs. */
+  readonly isSlow?: boolean;
+}
 
-const aof = (fsync) => ({ ...LUA, serverArgs: ["--appendonly", "yes", "--appendfsync", fsync] });
-const file = (fsync) => ({ ...EMBEDDED, settings: { fsync } });
+const LUA = { driver: "echomq", server: "valkey", settings: { native: "off" } } as const;
+const EMBEDDED = { driver: "echomq", server: "none" } as const;
 
-/**
- * @typedef {object} Column
- * @property {string} name
- * @property {string} title
- * @property {string} driver A file in driver/.
- * @property {object} [settings] Passed to the driver.
- * @property {"valkey" | "module" | "serve" | "none"} server
- * @property {string[]} [serverArgs]
- * @property {boolean} [isSlow] Waits for the disk on every write, so it runs fewer jobs.
- */
+const aof = (fsync: string) => ({ ...LUA, serverArgs: ["--appendonly", "yes", "--appendfsync", fsync] });
+const file = (fsync: string) => ({ ...EMBEDDED, settings: { fsync } });
 
-/** @type {readonly Column[]} */
-export const COLUMNS = [
+export const COLUMNS: readonly Column[] = [
   { name: "lua", title: "EchoMQ, Lua", ...LUA },
   { name: "native", title: "EchoMQ, module", driver: "echomq", server: "module", settings: { native: "require" } },
   { name: "embedded", title: "EchoMQ, embedded", ...EMBEDDED },
@@ -37,13 +38,13 @@ export const COLUMNS = [
 ];
 
 /** A client falls back to Lua if the module has other transitions, so the module's column would measure Lua. */
-function assertCurrent(modulePath) {
+function assertCurrent(modulePath: string): void {
   if (readFileSync(modulePath).includes(REVISION)) return;
   throw new Error("The native module is out of date: run npm run build:native");
 }
 
 /** Returns why a column cannot run on this machine, or `undefined` if it can. Throws for an outdated module. */
-export function skipReason(column, modulePath = MODULE_PATH) {
+export function skipReason(column: Pick<Column, "server">, modulePath: string = MODULE_PATH): string | undefined {
   if (column.server === "module") {
     if (!existsSync(modulePath)) return "run npm run build:native first";
     assertCurrent(modulePath);

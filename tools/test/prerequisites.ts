@@ -5,7 +5,7 @@
  * `ECHOMQ_PREREQUISITES=require`, which leaves them failures.
  */
 
-import { installAdvice } from "../server/find-server.mjs";
+import { installAdvice } from "../server/find-server.ts";
 
 const PREREQUISITES = [
   { name: "Valkey", error: /^(?:Error: )?No valkey-server \S+ or later was found/m, advice: installAdvice("valkey") },
@@ -27,13 +27,13 @@ const PREREQUISITES = [
 ];
 
 /** Returns the name of what an error's message shows to be missing, or `undefined` if the error is a failure. */
-export function missingPrerequisite(message) {
+export function missingPrerequisite(message: string): string | undefined {
   if (process.env.ECHOMQ_PREREQUISITES === "require") return undefined;
   return PREREQUISITES.find(({ error }) => error.test(message))?.name;
 }
 
 /** Takes the missing prerequisite of each skipped test, and returns a count and advice for each kind. */
-export function describeMissing(names) {
+export function describeMissing(names: readonly string[]): string[] {
   return PREREQUISITES.flatMap(({ name, advice }) => {
     const count = names.filter((missing) => missing === name).length;
     const tests = count === 1 ? "1 test that needs" : `${count} tests that need`;

@@ -7,12 +7,12 @@
 
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-import { quickFiles } from "./test-files.mjs";
+import { quickFiles } from "./test-files.ts";
 
 const TRANSITION_TESTS = ["test/unit/transition/", "test/servers/conformance/"];
 
 /** `test/unit/` mirrors `src/`. These folders have many of their tests somewhere else. */
-const TESTED_ELSEWHERE = [
+const TESTED_ELSEWHERE: [source: string, tests: string[]][] = [
   // The transitions' tests run some rules, such as those for a reused custom ID, that only the job tests assert.
   ["src/transition/", [...TRANSITION_TESTS, "test/unit/features/job/"]],
   ["src/protocol/shared-values.ts", TRANSITION_TESTS],
@@ -25,12 +25,12 @@ const TESTED_ELSEWHERE = [
 ];
 
 /** Takes the repository's paths. Returns a function that gives the groups of test files for one of them. */
-export function nearestTests(root, paths) {
+export function nearestTests(root: string, paths: readonly string[]): (path: string) => string[][] {
   const tests = quickFiles(root);
   const importersOf = readImporters(root, paths);
-  const below = (folder) => tests.filter((test) => test.startsWith(folder));
+  const below = (folder: string) => tests.filter((test) => test.startsWith(folder));
 
-  function ofFolder(path) {
+  function ofFolder(path: string): string[] {
     const [top, layer, folder] = path.split("/");
     const mirrors = top === "src" ? [below(`test/unit/${layer}/${folder}/`), below(`test/unit/${layer}/`)] : [];
     const [, elsewhere = []] = TESTED_ELSEWHERE.find(([source]) => path.startsWith(source)) ?? [];
@@ -38,7 +38,7 @@ export function nearestTests(root, paths) {
   }
 
   /** The file itself if it is a test, and the tests that import it, directly or through files outside `src/`. */
-  function importing(path) {
+  function importing(path: string): string[] {
     const users = new Set([path]);
     for (const user of users) for (const importer of importersOf(user)) if (!isSource(importer)) users.add(importer);
     return tests.filter((test) => users.has(test));
@@ -50,17 +50,19 @@ export function nearestTests(root, paths) {
       : [[...ofFolder(path), ...importing(path)]];
 }
 
-export function isSource(path) {
+export function isSource(path: string): boolean {
   return path.startsWith("src/");
 }
 
 /** Returns a function that lists the files which import a file directly. */
-function readImporters(root, paths) {
-  const importers = new Map();
+function readImporters(root: string, paths: readonly string[]): (path: string) => string[] {
+  const importers = new Map<string, string[]>();
   for (const path of paths.filter((name) => /\.(?:tsx?|mjs)$/.test(name))) {
-    for (const [, specifier] of readFileSync(join(root, path), "utf8").matchAll(/(?:from |import[ (])"(\.[^"]+)"/g)) {
+    for (const [, specifier = ""] of readFileSync(join(root, path), "utf8").matchAll(
+      /(?:from |import[ (])"(\.[^"]+)"/g,
+    )) {
       const imported = posix.join(posix.dirname(path), specifier);
-      importers.set(imported, [...(importers.get(imported) ?? []), path]);
+      importers.getOrInsert(imported, []).push(path);
     }
   }
   return (path) => importers.get(path) ?? [];

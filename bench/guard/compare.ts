@@ -1,5 +1,18 @@
 /** Compares the guard's measurements with its baseline. */
 
+import { spread } from "../report.ts";
+
+type Figures = Readonly<Record<string, number>>;
+
+interface GuardLine {
+  readonly name: string;
+  readonly before?: number;
+  readonly value: number;
+  /** Share by which the value is above the baseline. */
+  readonly change?: number;
+  readonly verdict: "new" | "grown" | "less" | "as before";
+}
+
 /**
  * The change that each kind of figure tolerates; the first match applies. A feature's counts come from a fixed sequence
  * of calls. The other figures come from running workers, whose batch sizes depend on timing. Round trips
@@ -15,7 +28,7 @@ const MARGINS = [
 ];
 
 /** Returns each figure with its baseline and a verdict. */
-export function compare(baseline, measured) {
+export function compare(baseline: Figures, measured: Figures): GuardLine[] {
   return Object.entries(measured).map(([name, value]) => {
     const before = baseline[name];
     if (before === undefined) return { name, value, verdict: "new" };
@@ -36,7 +49,11 @@ const INSTRUCTION_NOISE = 0.01;
  * Returns the figures of `count`. If one is above its limit, or could be below it only by chance, it counts twice more
  * and returns the medians. `onDoubt` gets those figures as text.
  */
-export async function countReliably(baseline, count, onDoubt) {
+export async function countReliably(
+  baseline: Figures,
+  count: () => Promise<Figures>,
+  onDoubt: (figures: string[]) => void,
+): Promise<Figures> {
   const first = await count();
   const highest = mapValues(
     first,
@@ -44,21 +61,21 @@ export async function countReliably(baseline, count, onDoubt) {
   );
   const doubtful = compare(baseline, highest).filter(({ verdict }) => verdict === "grown");
   if (doubtful.length === 0) return first;
-  onDoubt(doubtful.map(({ name }) => `${name} (${first[name].toPrecision(4)})`));
+  onDoubt(doubtful.map(({ name }) => `${name} (${first[name]?.toPrecision(4)})`));
   const counts = [first, await count(), await count()];
-  return mapValues(first, (_, name) => counts.map((figures) => figures[name]).sort((one, other) => one - other)[1]);
+  return mapValues(first, (_, name) => spread(counts.map((figures) => figures[name] ?? Number.NaN)).median);
 }
 
-function mapValues(figures, map) {
+function mapValues(figures: Figures, map: (value: number, name: string) => number): Figures {
   return Object.fromEntries(Object.entries(figures).map(([name, value]) => [name, map(value, name)]));
 }
 
 /** Whether every figure has a baseline and is within its margin of it, or lower. */
-export function isWithinBaseline(lines) {
+export function isWithinBaseline(lines: readonly GuardLine[]): boolean {
   return lines.length > 0 && lines.every(({ verdict }) => verdict !== "grown" && verdict !== "new");
 }
 
-export function guardTable(lines, lacks) {
+export function guardTable(lines: readonly GuardLine[], lacks: readonly string[]): string {
   const width = Math.max(0, ...lines.map(({ name }) => name.length));
   const rows = lines.map(({ name, before, value, change, verdict }) => {
     const was = before === undefined ? "" : before.toPrecision(4);

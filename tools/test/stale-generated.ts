@@ -30,14 +30,15 @@ const OUTPUTS = ["lua", "*.generated.ts", "docs/protocol/*-reference.md", "docs/
 const RECORD = "node_modules/.cache/echomq/generated-from";
 
 /** Records that the generated files match their inputs. */
-export function recordGenerated(root) {
+export function recordGenerated(root: string): void {
   mkdirSync(dirname(join(root, RECORD)), { recursive: true });
   writeFileSync(join(root, RECORD), fingerprint(root));
 }
 
 /** Returns a warning that names the changed inputs, or `undefined` if the generated files count as current. */
-export function staleWarning(root) {
-  const git = (...args) => execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\n").filter(Boolean);
+export function staleWarning(root: string): string | undefined {
+  const git = (...args: string[]) =>
+    execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\n").filter(Boolean);
   const [regenerated = "HEAD"] = git("log", "-1", "--format=%H", "--", ...OUTPUTS);
   const changed = [
     ...git("diff", "--name-only", regenerated, "--", ...INPUTS),
@@ -51,7 +52,7 @@ export function staleWarning(root) {
 }
 
 /** Includes `lua/`, so that discarding the generated changes invalidates the record. */
-function fingerprint(root) {
+function fingerprint(root: string): string {
   const hash = createHash("sha1");
   for (const path of [...INPUTS, "lua"].flatMap((top) => filesIn(root, top))) {
     hash.update(`${path}\0`).update(readFileSync(join(root, path)));
@@ -59,7 +60,7 @@ function fingerprint(root) {
   return hash.digest("hex");
 }
 
-function filesIn(root, path) {
+function filesIn(root: string, path: string): string[] {
   const stats = statSync(join(root, path), { throwIfNoEntry: false });
   if (stats === undefined || path.endsWith("/node_modules")) return [];
   if (stats.isFile()) return [path];

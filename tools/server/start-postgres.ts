@@ -7,14 +7,22 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 
+export interface Postgres {
+  readonly url: string;
+  /** Stops without a checkpoint, so that `start` runs crash recovery. */
+  readonly crash: () => Promise<unknown>;
+  readonly start: () => Promise<unknown>;
+  readonly stop: () => Promise<void>;
+}
+
 const exec = promisify(execFile);
 const DEBIAN = "/usr/lib/postgresql";
 
 /** Uses an installed server, or installs one from conda-forge where an unprivileged user can run it. */
-async function findBinaries() {
+async function findBinaries(): Promise<string> {
   const prefix = join(tmpdir(), "echomq-postgresql");
   const debian = existsSync(DEBIAN) ? readdirSync(DEBIAN).map((version) => join(DEBIAN, version, "bin")) : [];
-  const folders = [...debian.toReversed(), ...process.env.PATH.split(delimiter), join(prefix, "bin")];
+  const folders = [...debian.toReversed(), ...(process.env.PATH ?? "").split(delimiter), join(prefix, "bin")];
   const found = folders.find((folder) => existsSync(join(folder, "initdb")));
   if (found !== undefined) return found;
   await exec("micromamba", ["create", "-y", "-q", "-p", prefix, "-c", "conda-forge", "postgresql"]);
@@ -22,17 +30,18 @@ async function findBinaries() {
 }
 
 /** PostgreSQL does not run as root. */
-function serverUser() {
-  const id = (flag) => Number(execFileSync("id", [flag, "nobody"], { encoding: "utf8" }));
-  return process.getuid() === 0 ? { uid: id("-u"), gid: id("-g") } : {};
+function serverUser(): { uid: number; gid: number } | undefined {
+  const id = (flag: string) => Number(execFileSync("id", [flag, "nobody"], { encoding: "utf8" }));
+  return process.getuid?.() === 0 ? { uid: id("-u"), gid: id("-g") } : undefined;
 }
 
-export async function startPostgres() {
+export async function startPostgres(): Promise<Postgres> {
   const bin = await findBinaries();
   const folder = mkdtempSync(join(tmpdir(), "echomq-pg-"));
   const env = { PATH: `${bin}${delimiter}${process.env.PATH}`, PGDATA: join(folder, "data"), LC_ALL: "C" };
-  const options = { ...serverUser(), cwd: "/", env };
-  if (options.uid !== undefined) chownSync(folder, options.uid, options.gid);
+  const user = serverUser();
+  const options = { ...user, cwd: "/", env };
+  if (user !== undefined) chownSync(folder, user.uid, user.gid);
   // Cleans up when its stdin closes, which also happens if this process is killed.
   const script = 'read -r _; pg_ctl stop -m immediate; rm -rf "$1"';
   const watcher = spawn("sh", ["-c", script, "watch", folder], {
@@ -54,7 +63,6 @@ export async function startPostgres() {
   }
   return {
     url: `postgres://postgres@${encodeURIComponent(folder)}:5432/postgres`,
-    /** Stops without a checkpoint, so that `start` runs crash recovery. */
     crash: () => exec("pg_ctl", ["stop", "-m", "immediate"], options),
     start,
     stop,

@@ -1,7 +1,20 @@
 /** Prints the results of the suite `calls`: first the rows that EchoMQ loses, and then all of them. */
 
-import { shown, spread } from "../report.mjs";
+import { type Spread, shown, spread } from "../report.ts";
 import { median, table, whole } from "../steps/table.mjs";
+
+interface Round {
+  readonly clientUs: number;
+  readonly serverUs: number;
+  readonly commands: number;
+}
+
+/** One row at one size, with the rounds of each side. */
+interface Line {
+  readonly row: { readonly name: string; readonly of: string; readonly isPerItem: boolean };
+  readonly size: number;
+  readonly sides: Partial<Record<string, readonly Round[]>>;
+}
 
 /** The benchmark page shows a suite's results up to this line. */
 export const END_OF_PAGE = "<!-- not on the benchmark page -->";
@@ -16,30 +29,35 @@ export const SIDES = {
   asyncPython: "Python, async",
 };
 
-const cpuOf = ({ clientUs, serverUs }) => clientUs + serverUs;
-const medianOf = (rounds, figureOf) => (rounds === undefined ? "" : shown(median(rounds.map(figureOf))));
+const cpuOf = ({ clientUs, serverUs }: Round) => clientUs + serverUs;
+const medianOf = (rounds: readonly Round[] | undefined, figureOf: (round: Round) => number) =>
+  rounds === undefined ? "" : shown(median(rounds.map(figureOf)));
 
 /** EchoMQ's CPU time over BullMQ's in the same round. */
-function ratiosOf({ sides: { echomq, bullmq } }) {
-  return bullmq && echomq && spread(echomq.map((round, at) => cpuOf(round) / cpuOf(bullmq[at])));
+function ratiosOf({ sides: { echomq, bullmq } }: Line): Spread | undefined {
+  return bullmq && echomq && spread(echomq.map((round, at) => cpuOf(round) / cpuOf(bullmq[at] as Round)));
 }
 
-function ratioCell(line) {
+function ratioCell(line: Line): string {
   const ratios = ratiosOf(line);
   return ratios ? `${ratios.median.toFixed(2)} (${ratios.min.toFixed(2)} to ${ratios.max.toFixed(2)})` : "";
 }
 
-function labelsOf({ row, size }) {
+function labelsOf({ row, size }: Line): string[] {
   return [`\`${row.name}\``, `${whole(size)} ${row.of}`, row.isPerItem ? "item" : "call"];
 }
 
-function lossTable(lost) {
-  const cellsOf = (line) => [medianOf(line.sides.echomq, cpuOf), medianOf(line.sides.bullmq, cpuOf), ratioCell(line)];
+function lossTable(lost: readonly Line[]): string {
+  const cellsOf = (line: Line) => [
+    medianOf(line.sides.echomq, cpuOf),
+    medianOf(line.sides.bullmq, cpuOf),
+    ratioCell(line),
+  ];
   const rows = lost.map((line) => [...labelsOf(line), ...cellsOf(line)]);
   return table(["Row", "Size", "Per", "EchoMQ, µs", "BullMQ, µs", "Ratio"], rows, 3);
 }
 
-function fullTable(lines) {
+function fullTable(lines: readonly Line[]): string {
   const rows = lines.map((line) => [
     ...labelsOf(line),
     ...Object.keys(SIDES).map((side) => medianOf(line.sides[side], cpuOf)),
@@ -52,13 +70,11 @@ function fullTable(lines) {
   return table(["Row", "Size", "Per", ...Object.values(SIDES), ...details], rows, 3);
 }
 
-/** `lines` has an entry for each row and size, with the rounds of each side. */
-export function tablesOf(lines, { rounds, isBusy }) {
+export function tablesOf(lines: readonly Line[], { rounds, isBusy }: { rounds: number; isBusy: boolean }): string {
   const compared = lines.filter(ratiosOf);
-  const lost = compared
-    .filter((line) => ratiosOf(line).median > 1)
-    .sort((a, b) => ratiosOf(b).median - ratiosOf(a).median);
-  const countRows = (some) => new Set(some.map(({ row }) => row)).size;
+  const ratioOf = (line: Line) => ratiosOf(line)?.median ?? 0;
+  const lost = compared.filter((line) => ratioOf(line) > 1).sort((a, b) => ratioOf(b) - ratioOf(a));
+  const countRows = (some: readonly Line[]) => new Set(some.map(({ row }) => row)).size;
   const worst = lost.filter((line) => line === lost.find(({ row }) => row === line.row));
   return `Of ${countRows(lines)} rows, ${countRows(compared)} have a counterpart in BullMQ. EchoMQ uses more CPU in these \
 ${worst.length}, each at its worse size.

@@ -1,10 +1,25 @@
 /** A minimal RESP client, for reading server statistics and for measuring without a client library. */
 
 import { once } from "node:events";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
+
+export type Reply = string | number | null | Error | readonly Reply[];
+
+interface Counter {
+  calls: number;
+  us: number;
+}
+
+/** A caller of `send` that still lacks some of its replies. */
+interface Wait {
+  readonly count: number;
+  readonly replies: Reply[];
+  readonly resolve: (replies: Reply[]) => void;
+  readonly reject: (error: Error) => void;
+}
 
 /** Sends one command on a new connection and returns its scalar reply as text. */
-export async function ask(url, ...words) {
+export async function ask(url: string, ...words: string[]): Promise<string> {
   const socket = await dial(url);
   let text = "";
   socket.setEncoding("latin1");
@@ -19,13 +34,15 @@ export async function ask(url, ...words) {
 }
 
 /** The fields of a section of `INFO`. */
-export async function infoOf(url, section) {
+export async function infoOf(url: string, section: string): Promise<Record<string, string>> {
   const lines = (await ask(url, "INFO", section)).split("\r\n");
-  return Object.fromEntries(lines.filter((line) => line.includes(":")).map((line) => line.split(/:(.*)/s, 2)));
+  return Object.fromEntries(
+    lines.filter((line) => line.includes(":")).map((line) => line.split(/:(.*)/s, 2) as [string, string]),
+  );
 }
 
 /** Parses the fields of `INFO commandstats` into calls and µs per command. */
-export function countersOf(fields) {
+export function countersOf(fields: Record<string, string>): Record<string, Counter> {
   return Object.fromEntries(
     Object.entries(fields).map(([name, text]) => {
       const [, calls, us] = /calls=(\d+),usec=(\d+)/.exec(text) ?? [];
@@ -35,7 +52,7 @@ export function countersOf(fields) {
 }
 
 /** Returns the total calls and µs of the named commands. */
-export async function countedOf(url, names) {
+export async function countedOf(url: string, names: readonly string[]): Promise<Counter> {
   const counters = countersOf(await infoOf(url, "commandstats"));
   const sum = { calls: 0, us: 0 };
   for (const name of names) {
@@ -47,26 +64,26 @@ export async function countedOf(url, names) {
 
 /** A pipelining connection that returns parsed replies. */
 export class Exchange {
-  #socket;
-  #waits = [];
+  #socket: Socket;
+  #waits: Wait[] = [];
   #text = "";
 
-  static async open(url) {
+  static async open(url: string): Promise<Exchange> {
     return new Exchange(await dial(url));
   }
 
-  constructor(socket) {
+  constructor(socket: Socket) {
     this.#socket = socket;
     // One character for each byte, so that the lengths of replies hold.
     socket.setEncoding("latin1");
-    socket.on("data", (text) => {
+    socket.on("data", (text: string) => {
       this.#text += text;
       this.#take();
     });
   }
 
   /** Sends `count` encoded commands. Rejects if any of them fails. */
-  send(text, count) {
+  send(text: string, count: number): Promise<Reply[]> {
     return new Promise((resolve, reject) => {
       this.#waits.push({ count, replies: [], resolve, reject });
       this.#socket.write(text);
@@ -74,15 +91,15 @@ export class Exchange {
   }
 
   /** Sends one command and resolves to its reply. */
-  async ask(...words) {
+  async ask(...words: string[]): Promise<Reply | undefined> {
     return (await this.send(encode(words), 1))[0];
   }
 
-  close() {
+  close(): void {
     this.#socket.destroy();
   }
 
-  #take() {
+  #take(): void {
     const cursor = { text: this.#text, at: 0 };
     let start = 0;
     for (let wait = this.#waits[0]; wait !== undefined; wait = this.#waits[0]) {
@@ -101,7 +118,7 @@ export class Exchange {
 }
 
 /** Parses one reply and advances the cursor. Returns `undefined` if the reply is incomplete. */
-export function readReply(cursor) {
+export function readReply(cursor: { readonly text: string; at: number }): Reply | undefined {
   const { text, at } = cursor;
   const line = text.indexOf("\r\n", at);
   if (line < 0) return undefined;
@@ -117,7 +134,7 @@ export function readReply(cursor) {
     cursor.at += size + 2;
     return cursor.at > text.length ? undefined : text.slice(line + 2, line + 2 + size);
   }
-  const items = [];
+  const items: Reply[] = [];
   for (let left = size; left > 0; left -= 1) {
     const item = readReply(cursor);
     if (item === undefined) return undefined;
@@ -126,12 +143,12 @@ export function readReply(cursor) {
   return items;
 }
 
-export function encode(words) {
+export function encode(words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("")}`;
 }
 
 /** Returns the end of the reply at `start`, or -1 if it is incomplete. */
-export function endOf(text, start) {
+export function endOf(text: string, start: number): number {
   const line = text.indexOf("\r\n", start);
   if (line < 0) return -1;
   const kind = text[start];
@@ -142,7 +159,7 @@ export function endOf(text, start) {
   return end > text.length ? -1 : end;
 }
 
-export async function dial(url) {
+export async function dial(url: string): Promise<Socket> {
   const { hostname, port } = new URL(url);
   const socket = connect(Number(port), hostname);
   await once(socket, "connect");

@@ -27,9 +27,17 @@ import { STREAM_ROWS } from "./row/stream.mjs";
 import { WORKER_ROWS } from "./row/worker.mjs";
 import { WORKFLOW_ROWS } from "./row/workflow.mjs";
 
-const USUAL = { of: "jobs", sizes: [200, 2000], calls: 200, isPerItem: false, covers: [] };
+/** The fields that this file reads. */
+interface RowSource {
+  readonly echomq?: unknown;
+  readonly bullmq?: unknown;
+  readonly python?: unknown;
+  readonly check: unknown;
+}
 
-export const ROWS = Object.entries({
+const USUAL = { of: "jobs", sizes: [200, 2000], calls: 200, isPerItem: false, covers: [] as string[] };
+
+export const ROWS = Object.entries<RowSource>({
   ...JOB_ROWS,
   ...LISTING_ROWS,
   ...BULK_ROWS,

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { fetchPackages } from "./apt-packages.mjs";
+import { fetchPackages } from "./apt-packages.ts";
 
 const cache = join(import.meta.dirname, "..", "..", "node_modules", ".cache", "echomq");
 const target = join(cache, "promtool");
@@ -11,9 +11,9 @@ const find = () => folders.map((folder) => join(folder, "promtool")).find((path)
 const isGood = () => find() !== undefined;
 
 // Debian 12 has it in the server's package, and later releases in one of its own.
-const failures = [];
+const failures: unknown[] = [];
 for (const name of ["promtool", "prometheus"]) {
-  const request = { binary: "promtool", client: "promtool", min: [2, 26], packages: [name], backports: false };
+  const request = { binary: "promtool", client: "promtool", min: [2, 26], packages: [name], backports: false } as const;
   try {
     if (!isGood()) fetchPackages({ ...request, target, cache, isGood });
   } catch (error) {

@@ -1,7 +1,22 @@
 /** Parses the command line and selects the rows and columns that it asks for. */
 
 import { parseArgs } from "node:util";
-import { COLUMNS } from "../columns.mjs";
+import { COLUMNS, type Column } from "../columns.ts";
+
+type Flags = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>["values"];
+
+interface Row {
+  readonly name: string;
+  readonly isDefault?: boolean;
+  readonly columns: readonly string[];
+  /** The columns that run only on request. */
+  readonly extraColumns?: readonly string[];
+  readonly full: object;
+  /** The counts that `--quick` replaces. */
+  readonly quick?: object;
+}
+
+type SelectedRow = Omit<Row, "columns"> & { readonly columns: Column[]; readonly counts: object };
 
 const ROUNDS_DEFAULT = 3;
 const ROUNDS_MAX = 100;
@@ -17,19 +32,19 @@ const OPTIONS = {
   list: { type: "boolean" },
   commands: { type: "boolean" },
   instructions: { type: "boolean" },
-};
+} as const;
 
-export function parseOptions(args) {
+export function parseOptions(args: string[]): Omit<Flags, "rounds"> & { guard: boolean; rounds: number } {
   const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
   const unknown = positionals.find((name) => name !== "guard");
   if (unknown !== undefined) throw new Error(`Unexpected argument "${unknown}". --list shows the rows and suites.`);
   const guard = positionals.length > 0;
-  const count = ["commands", "instructions"].find((name) => values[name]);
+  const count = (["commands", "instructions"] as const).find((name) => values[name]);
   if (count !== undefined && !guard) throw new Error(`--${count} works only with guard.`);
   return { ...values, guard, rounds: roundsOf(values) };
 }
 
-export function roundsOf(values) {
+export function roundsOf(values: Flags): number {
   const rounds = Number(values.rounds ?? (values.quick ? 1 : ROUNDS_DEFAULT));
   if (!Number.isInteger(rounds) || rounds < 1 || rounds > ROUNDS_MAX) {
     throw new Error(`--rounds must be a whole number from 1 to ${ROUNDS_MAX}.`);
@@ -38,7 +53,7 @@ export function roundsOf(values) {
 }
 
 /** Returns the selected rows, each with its `counts` and with column objects in place of names. */
-export function selectRows(rows, options) {
+export function selectRows(rows: readonly Row[], options: Omit<Flags, "rounds">): SelectedRow[] {
   checkNames("--row", rows, options.row);
   checkNames("--column", COLUMNS, options.column);
   const selected = rows
@@ -57,7 +72,7 @@ export function selectRows(rows, options) {
   return selected;
 }
 
-export function checkNames(flag, items, names = []) {
+export function checkNames(flag: string, items: readonly { name: string }[], names: readonly string[] = []): void {
   const known = items.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new Error(`${flag} must be one of ${known.join(", ")}, not ${unknown}.`);

@@ -2,12 +2,12 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { details } from "./details.mjs";
-import { summary } from "./summary.mjs";
+import { summary } from "./summary.ts";
 
 const SECTION = /(?<=<!-- generated from bench\/results -->\n).*(?=<!-- end of figures -->)/s;
 
 /** Each page with its up-to-date text. */
-export function pages() {
+export function pages(): { url: URL; text: string }[] {
   const { table, runs } = summary();
   return Object.entries({
     "../../README.md": `${table}\n\n${runs.map((run) => `${run}.`).join("\n")}`,
@@ -20,6 +20,6 @@ export function pages() {
   });
 }
 
-export function writeFigures() {
+export function writeFigures(): void {
   for (const { url, text } of pages()) writeFileSync(url, text);
 }

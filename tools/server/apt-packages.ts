@@ -18,6 +18,37 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { stderrOf } from "./error-text.ts";
+
+/** A major and a minor version. */
+type Version = readonly [number, number];
+
+interface PackageRequest {
+  readonly binary: string;
+  readonly client: string;
+  readonly min: Version;
+  /** The first one determines the version of all. */
+  readonly packages: readonly [string, ...string[]];
+  readonly backports: boolean;
+  readonly target: string;
+  readonly cache: string;
+  /** Returns whether the target is already complete. */
+  readonly isGood: () => boolean;
+}
+
+interface Mirror {
+  readonly uri: string;
+  readonly codename: string;
+  readonly components: readonly string[];
+}
+
+interface Apt {
+  readonly work: string;
+  readonly mirror: Mirror;
+  readonly run: (program: string, args: readonly string[]) => string;
+  /** Replaces the sources with these suites of the mirror, and reads their lists. */
+  readonly use: (suites: readonly string[]) => void;
+}
 
 /** The time limit for one apt step. */
 const STEP_MS = 180_000;
@@ -29,16 +60,14 @@ const LOCK_MS = 400_000;
 const LIBRARY_ROUNDS = 5;
 
 /** Blocking the thread is fine, because nothing else runs here. */
-const pause = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+const pause = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 /**
  * Fetches and unpacks `packages`, so that `<target>/bin/<binary>` can be run as it is.
  *
- * @param {{ binary: string, client: string, min: number[], packages: string[], backports: boolean, target: string,
- *   cache: string, isGood: () => boolean }} request `isGood` returns whether the target is already complete.
  * @throws {Error} when the machine has no apt, no such package, or no network.
  */
-export function fetchPackages(request) {
+export function fetchPackages(request: PackageRequest): void {
   for (const program of ["apt-get", "apt-cache", "dpkg", "dpkg-deb", "ldd"]) requireProgram(program);
   mkdirSync(request.cache, { recursive: true });
   withLock(join(request.cache, `${request.binary}.lock`), () => {
@@ -46,7 +75,7 @@ export function fetchPackages(request) {
   });
 }
 
-function requireProgram(program) {
+function requireProgram(program: string): void {
   try {
     execFileSync(program, ["--version"], { stdio: "ignore", timeout: STEP_MS });
   } catch {
@@ -55,7 +84,7 @@ function requireProgram(program) {
 }
 
 /** Runs `action` under a lock. A lock left by a dead process is broken. */
-function withLock(path, action) {
+function withLock(path: string, action: () => void): void {
   const deadline = Date.now() + LOCK_MS;
   while (!takeLock(path)) {
     if (Date.now() > deadline) throw new Error(`${path} has been locked for too long; remove it if nothing is running`);
@@ -68,28 +97,28 @@ function withLock(path, action) {
   }
 }
 
-function takeLock(path) {
+function takeLock(path: string): boolean {
   try {
     writeFileSync(path, String(process.pid), { flag: "wx" });
     return true;
   } catch (error) {
-    if (error.code !== "EEXIST") throw error;
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
   }
   const holder = Number(readOr(path, ""));
   if (holder > 0 && !isAlive(holder)) rmSync(path, { force: true });
   return false;
 }
 
-function isAlive(pid) {
+function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return error.code === "EPERM";
+    return (error as NodeJS.ErrnoException).code === "EPERM";
   }
 }
 
-function readOr(path, otherwise) {
+function readOr(path: string, otherwise: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
@@ -97,7 +126,7 @@ function readOr(path, otherwise) {
   }
 }
 
-function unpackAll(request) {
+function unpackAll(request: PackageRequest): void {
   const work = mkdtempSync(join(request.cache, "apt-"));
   try {
     const apt = openApt(work);
@@ -117,7 +146,7 @@ function unpackAll(request) {
 }
 
 /** Moves the finished tree into place, unless another process did so first. */
-function publish(tree, { target, isGood }) {
+function publish(tree: string, { target, isGood }: PackageRequest): void {
   if (isGood()) return;
   rmSync(target, { recursive: true, force: true });
   try {
@@ -128,13 +157,13 @@ function publish(tree, { target, isGood }) {
 }
 
 /** Runs apt with private lists, archives and sources, and otherwise the system's configuration. */
-function openApt(work) {
+function openApt(work: string): Apt {
   const mirror = findMirror();
   const config = join(work, "apt.conf");
   for (const folder of ["lists/partial", "archives/partial", "empty"])
     mkdirSync(join(work, folder), { recursive: true });
   writeFileSync(config, configText(work));
-  const apt = {
+  const apt: Apt = {
     work,
     mirror,
     run: (program, args) => run(program, ["-c", config, ...args], join(work, "archives")),
@@ -147,7 +176,7 @@ function openApt(work) {
 }
 
 /** Clear the system's apt hooks, which would modify its caches. */
-function configText(work) {
+function configText(work: string): string {
   const paths = [
     ["Dir::Etc::sourcelist", "sources.list"],
     ["Dir::Etc::sourceparts", "empty"],
@@ -156,7 +185,7 @@ function configText(work) {
     ["Dir::State::lists", "lists"],
     ["Dir::Cache", "."],
     ["Dir::Cache::archives", "archives"],
-  ];
+  ] as const;
   return [
     ...["APT::Update::Pre-Invoke", "APT::Update::Post-Invoke", "APT::Update::Post-Invoke-Success"].map(
       (name) => `#clear ${name};`,
@@ -177,7 +206,7 @@ function configText(work) {
 }
 
 /** The system's apt source for its release: URL, release and components. */
-function findMirror() {
+function findMirror(): Mirror {
   const codename = /^VERSION_CODENAME="?([\w-]+)"?$/m.exec(readOr("/etc/os-release", ""))?.[1];
   if (codename === undefined) throw new Error("/etc/os-release names no release");
   const format = "$(REPO_URI)|$(RELEASE)|$(COMPONENT)";
@@ -185,15 +214,15 @@ function findMirror() {
   const rows = text
     .split("\n")
     .filter((line) => line !== "")
-    .map((line) => line.split("|"));
+    .map((line) => line.split("|") as [uri: string, release: string, component: string]);
   const own = rows.filter(([, release]) => release === codename || /^(?:old)*stable$|^testing$|^sid$/.test(release));
-  if (own.length === 0) throw new Error(`apt has no source for ${codename}`);
-  const [uri] = own[0];
+  const uri = own[0]?.[0];
+  if (uri === undefined) throw new Error(`apt has no source for ${codename}`);
   const components = [...new Set(own.filter((row) => row[0] === uri).map((row) => row[2]))];
   return { uri, codename, components };
 }
 
-function sourceLine({ uri, components }, suite) {
+function sourceLine({ uri, components }: Mirror, suite: string): string {
   const id = /^ID="?(\w+)"?$/m.exec(readOr("/etc/os-release", ""))?.[1] ?? "debian";
   const keyring = `/usr/share/keyrings/${id}-archive-keyring.gpg`;
   const signed = existsSync(keyring) ? `[signed-by=${keyring}] ` : "";
@@ -201,7 +230,7 @@ function sourceLine({ uri, components }, suite) {
 }
 
 /** Returns the newest suitable version from the release, or else from its backports. */
-function chooseVersion(apt, { packages, min, backports }) {
+function chooseVersion(apt: Apt, { packages, min, backports }: PackageRequest): string {
   const { codename } = apt.mirror;
   const suites = backports ? [[codename], [codename, `${codename}-backports`]] : [[codename]];
   for (const suite of suites) {
@@ -215,13 +244,13 @@ function chooseVersion(apt, { packages, min, backports }) {
 }
 
 /** Compares the upstream part of a Debian version (`5:7.0.15-1`) with major and minor. */
-function isEnough(version, [major, minor]) {
+function isEnough(version: string, [major, minor]: Version): boolean {
   const match = /^(?:\d+:)?(\d+)\.(\d+)/.exec(version);
   if (match === null) return false;
   return Number(match[1]) > major || (Number(match[1]) === major && Number(match[2]) >= minor);
 }
 
-function unpack(apt, tree, specs) {
+function unpack(apt: Apt, tree: string, specs: readonly string[]): void {
   const folder = join(apt.work, "archives");
   const before = new Set(readdirSync(folder));
   apt.run("apt-get", ["download", "-qq", ...specs]);
@@ -230,7 +259,7 @@ function unpack(apt, tree, specs) {
 }
 
 /** Fetches missing shared libraries from the packages' declared dependencies. */
-function addLibraries(apt, tree, { binary }) {
+function addLibraries(apt: Apt, tree: string, { binary }: PackageRequest): void {
   for (let round = 0; round < LIBRARY_ROUNDS; round++) {
     const lacking = lackingLibraries(tree, binary);
     if (lacking.length === 0) return;
@@ -244,7 +273,7 @@ function addLibraries(apt, tree, { binary }) {
   if (still.length > 0) throw new Error(`no package provides ${still.join(", ")}`);
 }
 
-function lackingLibraries(tree, binary) {
+function lackingLibraries(tree: string, binary: string): string[] {
   const env = {
     ...process.env,
     LD_LIBRARY_PATH: libraryFolders(tree)
@@ -252,11 +281,11 @@ function lackingLibraries(tree, binary) {
       .join(":"),
   };
   const text = execFileSync("ldd", [join(tree, "usr", "bin", binary)], { encoding: "utf8", env, timeout: STEP_MS });
-  return [...text.matchAll(/^\s*(\S+) => not found$/gm)].map((match) => match[1]);
+  return text.match(/\S+(?= => not found$)/gm) ?? [];
 }
 
 /** Folders of the unpacked tree that hold libraries, relative to it. */
-function libraryFolders(tree) {
+function libraryFolders(tree: string): string[] {
   return ["usr/lib", "lib"]
     .filter((folder) => existsSync(join(tree, folder)))
     .flatMap((folder) => [folder, ...readdirSync(join(tree, folder)).map((name) => join(folder, name))])
@@ -264,7 +293,7 @@ function libraryFolders(tree) {
 }
 
 /** Names of all packages that the fetched archives depend on, first alternatives only. */
-function dependsOf(folder) {
+function dependsOf(folder: string): string[] {
   const archives = readdirSync(folder).filter((file) => file.endsWith(".deb"));
   const fields = archives.map((file) => run("dpkg-deb", ["-f", join(folder, file), "Depends"]));
   const names = fields.flatMap((field) => field.split(",")).map((part) => /^\s*([a-z0-9.+-]+)/.exec(part)?.[1]);
@@ -272,7 +301,7 @@ function dependsOf(folder) {
 }
 
 /** Writes wrapper scripts to `bin/` that set the library path. They use `exec` to keep the process ID. */
-function writePrograms(tree, { binary, client }) {
+function writePrograms(tree: string, { binary, client }: PackageRequest): void {
   mkdirSync(join(tree, "bin"), { recursive: true });
   const folders = libraryFolders(tree)
     .map((folder) => `$tree/${folder}`)
@@ -290,7 +319,7 @@ function writePrograms(tree, { binary, client }) {
   }
 }
 
-function run(program, args, cwd) {
+function run(program: string, args: readonly string[], cwd?: string): string {
   try {
     return execFileSync(program, args, {
       cwd,
@@ -300,7 +329,6 @@ function run(program, args, cwd) {
       env: { ...process.env, LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
     });
   } catch (error) {
-    const text = String(error.stderr ?? error.message).trim();
-    throw new Error(`${program} ${args.slice(-2).join(" ")} failed: ${text}`, { cause: error });
+    throw new Error(`${program} ${args.slice(-2).join(" ")} failed: ${stderrOf(error)}`, { cause: error });
   }
 }

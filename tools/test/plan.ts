@@ -2,16 +2,49 @@
 
 import { isAbsolute, normalize, relative } from "node:path";
 import { parseArgs } from "node:util";
-import { randomFiles } from "./random-files.mjs";
-import { coreFiles, longFiles, quickFiles, slowFiles } from "./test-files.mjs";
+import { randomFiles } from "./random-files.ts";
+import { coreFiles, longFiles, quickFiles, slowFiles } from "./test-files.ts";
 
-const OPTIONS = { suite: { type: "string", default: "quick" }, shard: { type: "string" }, only: { type: "string" } };
+type SuiteName = "quick" | "slow" | "core" | "long" | "stress" | "explore";
+
+interface Suite {
+  readonly filesOf: (root: string) => string[];
+  /** The environment of each of its Vitest runs. */
+  readonly runs: readonly NodeJS.ProcessEnv[];
+  /** After this time, a run counts as hung. */
+  readonly minutes: number;
+  readonly tagsFilter?: string;
+  readonly isLong?: boolean;
+  readonly hasChecks?: boolean;
+}
+
+/** The options of `runVitest`. */
+interface Run {
+  readonly root: string;
+  readonly isLong: boolean;
+  readonly filters: string[];
+  readonly tagsFilter: string | undefined;
+  readonly limitMs: number;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+interface Plan {
+  readonly suite: SuiteName;
+  readonly isLong: boolean;
+  readonly steps: string[];
+  readonly runs: Run[];
+}
+
+const OPTIONS = {
+  suite: { type: "string", default: "quick" },
+  shard: { type: "string" },
+  only: { type: "string" },
+} as const;
 
 /** `test/support/suite/long-files.ts` says why the long files run in two parts. */
 const PARTS = [{ ECHOMQ_PART: "computing" }, { ECHOMQ_PART: "real-time" }];
 
-/** Each suite's files, the environment of each of its Vitest runs, and the minutes after which a run counts as hung. */
-const SUITES = {
+const SUITES: Record<SuiteName, Suite> = {
   quick: { filesOf: quickFiles, runs: [{}], minutes: 14, tagsFilter: "!slow" },
   slow: { filesOf: slowFiles, runs: [{}], minutes: 14, tagsFilter: "slow" },
   core: { filesOf: coreFiles, runs: PARTS, minutes: 25, isLong: true, hasChecks: true },
@@ -33,14 +66,11 @@ const CHECKS = [
   "native-units",
 ];
 
-/**
- * Returns the suite's name, the names of its steps, and the options of `runVitest` for each run. Throws if an argument
- * is unknown or selects no test, because such a run would pass without checking anything.
- */
-export function planOf(root, args) {
+/** Throws if an argument is unknown or selects no test, because such a run would pass without checking anything. */
+export function planOf(root: string, args: readonly string[]): Plan {
   const { values, positionals: paths } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
   const { suite, shard, only } = values;
-  checkName("suite", suite, Object.keys(SUITES));
+  checkName("suite", suite, Object.keys(SUITES) as SuiteName[]);
   const { runs, minutes, tagsFilter, isLong = false, hasChecks = false } = SUITES[suite];
   const { index, count } = parseShard(shard ?? "1/1");
   const matching = filesMatching(root, suite, paths);
@@ -64,18 +94,18 @@ export function planOf(root, args) {
   return { suite, isLong, steps, runs: steps.includes("vitest") ? runs.map((env) => ({ ...run, env })) : [] };
 }
 
-function checkName(kind, name, names) {
-  if (!names.includes(name)) throw new Error(`There is no ${kind} "${name}". Use one of: ${names.join(", ")}.`);
+function checkName<Name extends string>(kind: string, name: string, names: readonly Name[]): asserts name is Name {
+  if (!names.includes(name as Name)) throw new Error(`There is no ${kind} "${name}". Use one of: ${names.join(", ")}.`);
 }
 
-function parseShard(text) {
-  const [, index, count] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? [];
+function parseShard(text: string): { index: number; count: number } {
+  const [, index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(text)?.map(Number) ?? [];
   if (index >= 1 && index <= count) return { index, count };
   throw new Error(`--shard needs a part and the number of parts, as in --shard=2/6, but got "${text}".`);
 }
 
 /** As in Vitest, an argument selects each file whose path contains it. */
-function filesMatching(root, suite, paths) {
+function filesMatching(root: string, suite: SuiteName, paths: readonly string[]): string[] {
   const files = SUITES[suite].filesOf(root);
   const matches = paths.flatMap((path) => {
     const part = isAbsolute(path) ? relative(root, path) : normalize(path);

@@ -1,3 +1,0 @@
-/** Types of `columns.mjs`, for its tests. */
-
-export function skipReason(column: { readonly server?: string }, modulePath?: string): string | undefined;

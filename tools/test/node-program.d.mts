@@ -1,3 +1,0 @@
-/** Types of `node-program.mjs`. */
-
-export function nodeProgram(version: string): string;
