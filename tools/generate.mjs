@@ -15,7 +15,8 @@ import { checkFile } from "./spec/check.mjs";
 import { classesModule } from "./spec/classes.mjs";
 import { formatted } from "./spec/format.mjs";
 import { commandsPage, errorsPage, keysPage, recordPage } from "./spec/pages.mjs";
-import { positionsModule } from "./spec/positions.mjs";
+import { positionsModule } from "./spec/positions.ts";
+import { readCommands } from "./spec/read-spec.ts";
 import { decoderFile } from "./spec/reply-decoders.mjs";
 import { namesModule } from "./spec/reply-names.mjs";
 import {
@@ -33,17 +34,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 /** Reads `spec/`, with commands sorted by group and name. */
 function readSpec() {
   const json = (path) => JSON.parse(readFileSync(join(root, path), "utf8"));
-  const planes = readdirSync(join(root, "spec"), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory())
-    .map((entry) => entry.name)
-    .sort();
-  const commands = planes.flatMap((plane) =>
-    readdirSync(join(root, "spec", plane))
-      .filter((file) => file.endsWith(".json"))
-      .sort()
-      .map((file) => json(`spec/${plane}/${file}`)),
-  );
-  return { commands, errors: json("spec/errors.json"), keys: json("spec/keys.json"), record: json("spec/record.json") };
+  return { commands: readCommands(), errors: json("spec/errors.json"), keys: json("spec/keys.json"), record: json("spec/record.json") };
 }
 
 function versionModule() {

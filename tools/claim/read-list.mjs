@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { ts } from "../rust/typescript.mjs";
+import { ts } from "../lua/typescript.ts";
 
 const LOGIC = fileURLToPath(new URL("../../src/transition/logic/", import.meta.url));
 

@@ -1,10 +1,10 @@
 /** Analyses all functions before translation: their types, whether they can fail and whether they allocate. */
 
 import { join, relative } from "node:path";
-import { numberingHost } from "../spec/positions.mjs";
+import { loweringHost } from "../lowering/lower.ts";
 import { declarationOf, isServerCall, primitiveOf } from "./expressions.mjs";
 import { typeReader } from "./types.mjs";
-import { ts } from "./typescript.mjs";
+import { ts } from "../lua/typescript.ts";
 
 const FAILING = new Set(["num", "scaled", "holds"]);
 
@@ -23,7 +23,7 @@ export function analyse(root, specs) {
     types: [],
     lib: ["lib.es2023.d.ts"],
   };
-  const program = ts.createProgram(entries, options, numberingHost(ts, options, specs));
+  const program = ts.createProgram(entries, options, loweringHost(options, specs));
   const checker = program.getTypeChecker();
   // The one file outside the folder that has values for transitions becomes a module beside them.
   const pathOf = (source) => relative(folder, source.fileName).replace(/^\.\.\/protocol\/(?=shared-values)/, "");

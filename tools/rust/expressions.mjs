@@ -8,7 +8,7 @@
 
 import { modulePath, snake, textLiteral, valueName } from "./names.mjs";
 import { ABSENT, BOOL, INT, keyOf, list, NEVER, opt, rustType, same, TEXT, UNIT, VALUE } from "./types.mjs";
-import { ts } from "./typescript.mjs";
+import { ts } from "../lua/typescript.ts";
 
 const K = ts.SyntaxKind;
 

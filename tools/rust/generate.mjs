@@ -7,6 +7,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { readCommands } from "../spec/read-spec.ts";
 import { revisionIn } from "../spec/revision.mjs";
 import { analyse } from "./analysis.mjs";
 import { commandTable } from "./command-table.mjs";
@@ -17,21 +18,9 @@ import { moduleTree } from "./tree.mjs";
 const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
 const crate = join(root, "native/trafikey/src/generated");
 
-/** All commands in `spec/`, sorted by group and name. */
-function readSpecs() {
-  return readdirSync(join(root, "spec"), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory())
-    .flatMap((plane) =>
-      readdirSync(join(root, "spec", plane.name)).map((file) =>
-        JSON.parse(readFileSync(join(root, "spec", plane.name, file), "utf8")),
-      ),
-    )
-    .sort((a, b) => (a.plane + a.verb < b.plane + b.verb ? -1 : 1));
-}
-
 /** Every generated file, by its path below `native/trafikey/src/generated`. */
 export function generated() {
-  const specs = readSpecs();
+  const specs = readCommands();
   const analysis = analyse(root, specs);
   const files = new Map();
   for (const [path, source] of analysis.sources) {

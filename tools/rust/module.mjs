@@ -8,7 +8,7 @@
 import { COMPOUND, ExpressionWriter, isAppend } from "./expressions.mjs";
 import { snake } from "./names.mjs";
 import { BOOL, INT, opt, rustType, TEXT } from "./types.mjs";
-import { ts } from "./typescript.mjs";
+import { ts } from "../lua/typescript.ts";
 
 const K = ts.SyntaxKind;
 

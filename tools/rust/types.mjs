@@ -5,7 +5,7 @@
  * shared, as in TypeScript.
  */
 
-import { ts } from "./typescript.mjs";
+import { ts } from "../lua/typescript.ts";
 
 export const TEXT = { kind: "text" };
 export const INT = { kind: "int" };

@@ -18,6 +18,7 @@ const INPUTS = [
   "src/storage/valkey/call/link-script.ts",
   "tools/generate.mjs",
   "tools/claim",
+  "tools/lowering",
   "tools/lua",
   "tools/spec",
   "tools/sweep",

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkProgress } from "../check/job/progress.generated.ts";
+import { layout } from "../layout.ts";
 import { PROGRESS_ARG, PROGRESS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { PROGRESS_GONE, PROGRESS_OK } from "../spec-names.generated.ts";
@@ -14,10 +15,8 @@ import { countNotice, publishNotice } from "../store/events/watchers.ts";
 import { readFields, writeField } from "../store/jobs/job.ts";
 import { isCurrent } from "../store/states/acknowledgement.ts";
 
-/** Positions in the fields that {@link progress} reads. */
-const ATTEMPTS = 0;
-const ALIAS = 1;
-const WATCH = 2;
+/** The fields that {@link progress} reads. */
+const JOB = layout(["attempts", "alias", "watch"]);
 
 /** Keys: row, base. Arguments: progress, id and optionally a token. Returns 1, or -1 when the job is gone. */
 export function progress(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -27,14 +26,14 @@ export function progress(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const base = keys[PROGRESS_KEY.base];
   const id = args[PROGRESS_ARG.id];
   const value = args[PROGRESS_ARG.progress];
-  const fields = readFields(s, row, ["attempts", "alias", "watch"]);
-  const attempts = fields[ATTEMPTS];
+  const fields = readFields(s, row, JOB.all);
+  const attempts = fields[JOB.attempts];
 
   if (attempts === false) return PROGRESS_GONE;
   if (args.length > PROGRESS_ARG.token && !isCurrent(attempts, args[PROGRESS_ARG.token]))
     return s.error("EMQSTALE progress token mismatch");
-  publishProgress(s, base, id, value, fields[ALIAS]);
-  const notices = fields[WATCH];
+  publishProgress(s, base, id, value, fields[JOB.alias]);
+  const notices = fields[JOB.watch];
   if (notices !== false) publishNotice(s, base, id, notices, args.length > PROGRESS_ARG.token ? "p" : "u", value);
   writeField(s, row, "progress", value);
   countNotice(s, row, notices);

@@ -7,17 +7,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkResult } from "../check/job/result.generated.ts";
+import { layout } from "../layout.ts";
 import { RESULT_ARG, RESULT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { addWaiter, readOutcome, waitedUntil } from "../store/finished/results.ts";
 import { clearField, orEmpty, readFields, writeField } from "../store/jobs/job.ts";
 
-/** Positions of the job's fields, as they are read below. */
-const STATE = 0;
-const WAIT = 1;
-const RESULT = 2;
-const LAST_ERROR = 3;
-const WAITERS = 4;
+/** The job's fields. */
+const JOB = layout(["state", "wait", "result", "last_error", "waiters"]);
 
 /**
  * Keys: row, base. Arguments: id, wait_ms and optionally `join`. Returns the state and the outcome, empty where there
@@ -26,18 +23,18 @@ const WAITERS = 4;
 export function result(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkResult(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  const fields = readFields(s, keys[RESULT_KEY.row], ["state", "wait", "result", "last_error", "waiters"]);
-  const state = fields[STATE];
+  const fields = readFields(s, keys[RESULT_KEY.row], JOB.all);
+  const state = fields[JOB.state];
   if (state === false) {
     return ["absent", orEmpty(readOutcome(s, keys[RESULT_KEY.row]))];
   }
-  if (state === "completed") return [state, fields[RESULT] === false ? "c" : `r${fields[RESULT]}`];
-  if (state === "dead") return [state, `k${orEmpty(fields[LAST_ERROR])}`];
+  if (state === "completed") return [state, fields[JOB.result] === false ? "c" : `r${fields[JOB.result]}`];
+  if (state === "dead") return [state, `k${orEmpty(fields[JOB.last_error])}`];
   const ms = s.num(args[RESULT_ARG.waitMs]);
   if (ms > 0) {
     clearField(s, keys[RESULT_KEY.row], "wait");
-    if (args.length > RESULT_ARG.join) addWaiter(s, keys[RESULT_KEY.row], fields[WAIT], fields[WAITERS], ms);
-    else writeField(s, keys[RESULT_KEY.row], "wait", waitedUntil(s, fields[WAIT], ms));
+    if (args.length > RESULT_ARG.join) addWaiter(s, keys[RESULT_KEY.row], fields[JOB.wait], fields[JOB.waiters], ms);
+    else writeField(s, keys[RESULT_KEY.row], "wait", waitedUntil(s, fields[JOB.wait], ms));
   }
   return [state, ""];
 }

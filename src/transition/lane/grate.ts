@@ -16,17 +16,13 @@ import { readLanes } from "../store/lanes/lane.ts";
 import { isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { typeCheckBackoffs } from "../store/limits/cooldowns.ts";
-import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
+import { burstOf, changesCounting, RULE } from "../store/limits/rate-arithmetic.ts";
 import { countRateFields, countRoutedName, forgetSpent, readLaneRateRule, setLaneRate } from "../store/limits/rates.ts";
 import { releaseNameRatedLanes } from "../store/limits/stopped-lanes.ts";
 import { beginChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/states/change.ts";
 
 /** Maximum fields in `rate`. A lane needs three before any usage, and six in a sliding window. */
 const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;
-
-/** Positions in a lane's stored rate. */
-const DURATION = 0;
-const MAX = 2;
 
 /**
  * Keys: rate, rest, ring, wake, base. Arguments: group, max or 0, duration, way, burst, optionally `exempt`. Returns 1.
@@ -40,7 +36,8 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const before = readLaneRateRule(s, base, lane);
   const burst = burstOf(args, GRATE_ARG.max);
   const isWanted = args[GRATE_ARG.max] !== "0";
-  if (isWanted && before[DURATION] === false && countRateFields(s, base) >= FIELDS_MAX) return s.error(SETTINGS_FULL);
+  if (isWanted && before[RULE.duration] === false && countRateFields(s, base) >= FIELDS_MAX)
+    return s.error(SETTINGS_FULL);
   const isExempt = args.length > GRATE_ARG.exempt && !isWanted;
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   typeCheckBackoffs(s, base);
@@ -48,13 +45,13 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   readLanes(s, base, [lane], 1);
   const isAnew = !isWanted || changesCounting(before, args[GRATE_ARG.duration], burst);
   const isOfName = s.char(lane, 0) === NAME_LANE_PREFIX;
-  if (isAnew || before[MAX] !== args[GRATE_ARG.max]) {
+  if (isAnew || before[RULE.max] !== args[GRATE_ARG.max]) {
     endLaneCooldown(s, base, lane);
     if (isOfName && releaseNameRatedLanes(s, base)) noteWorkerNeeded(change);
   }
   if (isAnew) forgetSpent(s, base, lane);
   setLaneRate(s, base, lane, args[GRATE_ARG.max], args[GRATE_ARG.duration], burst);
-  if (isOfName && isWanted !== (before[DURATION] !== false)) {
+  if (isOfName && isWanted !== (before[RULE.duration] !== false)) {
     countRoutedName(s, base, isWanted ? 1 : -1);
   }
   setFlag(s, base, lane, EXEMPT_RATE, isExempt);

@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { checkLinejoin } from "../check/limiter/linejoin.generated.ts";
+import { layout } from "../layout.ts";
 import { laneWeight } from "../logic/lane/serve-lane.ts";
 import { LINEJOIN_ARG, LINEJOIN_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -31,15 +32,8 @@ import { parseWords } from "../store/limits/words.ts";
 import { readDueTime, scheduleJob } from "../store/states/schedule.ts";
 import { hasStarted } from "../store/steps/journal.ts";
 
-/** Positions in the job's fields. */
-const ATTEMPTS = 0;
-const STATE = 1;
-const LANE = 2;
-const STEPS = 3;
-const CANCEL = 4;
-const CLAIM_EXPIRES = 5;
-const LIMITER_WAIT = 6;
-const LIMITER_SINCE = 7;
+/** The job's fields. */
+const JOB = layout(["attempts", "state", "group", "steps", "cancel", "claim_expires", "limiter_wait", "limiter_since"]);
 
 /** A job in a line asks again after this long, in case no worker that knows of lines is left. */
 const FALLBACK_MS = 3600000;
@@ -75,10 +69,10 @@ function restoreTtl(s: Server, base: Bytes, id: Bytes, token: number, claimed: B
 function waitStart(s: Server, job: (Bytes | false)[], token: number): number {
   // A workflow joins several lines after one run, so the field may have its token already.
   for (const run of [token, token - 1]) {
-    const stored = timeOfToken(s, job[LIMITER_SINCE], run);
+    const stored = timeOfToken(s, job[JOB.limiter_since], run);
     if (stored !== false) return s.num(stored);
   }
-  const dueAt = dueTimeOfWait(s, job[LIMITER_WAIT], token - 1);
+  const dueAt = dueTimeOfWait(s, job[JOB.limiter_wait], token - 1);
   return dueAt < FALLBACK_MS ? s.now() : dueAt - FALLBACK_MS;
 }
 
@@ -88,27 +82,22 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const base = keys[LINEJOIN_KEY.base];
   const id = args[LINEJOIN_ARG.id];
-  const job = readFields(s, keys[LINEJOIN_KEY.row], [
-    "attempts",
-    "state",
-    "group",
-    "steps",
-    "cancel",
-    "claim_expires",
-    "limiter_wait",
-    "limiter_since",
-  ]);
-  const lane = job[LANE];
-  if (job[ATTEMPTS] !== args[LINEJOIN_ARG.token] || (job[STATE] !== "scheduled" && job[STATE] !== "pending")) return 0;
-  const isScheduled = job[STATE] === "scheduled" && readDueTime(s, base, id) !== false;
-  const hasSteps = hasStarted(job[STEPS]);
+  const job = readFields(s, keys[LINEJOIN_KEY.row], JOB.all);
+  const lane = job[JOB.group];
+  if (
+    job[JOB.attempts] !== args[LINEJOIN_ARG.token] ||
+    (job[JOB.state] !== "scheduled" && job[JOB.state] !== "pending")
+  )
+    return 0;
+  const isScheduled = job[JOB.state] === "scheduled" && readDueTime(s, base, id) !== false;
+  const hasSteps = hasStarted(job[JOB.steps]);
   typeCheckLine(s, base, args[LINEJOIN_ARG.line]);
   typeCheckTtls(s, base);
   // A job that blocks its lane counts as active there, and does not leave `away` when it returns.
   const isInBacklog = !keepsLane(s, base, id, lane);
   if (lane !== false) typeCheckAway(s, base, lane);
   replaceField(s, keys[LINEJOIN_KEY.row], "limiter", `${args[LINEJOIN_ARG.token]} ${args[LINEJOIN_ARG.limiter]}`);
-  if (!isScheduled || (job[CANCEL] !== false && !hasSteps)) return 0;
+  if (!isScheduled || (job[JOB.cancel] !== false && !hasSteps)) return 0;
   const wait: LimiterWait = {
     waitToken: s.num(args[LINEJOIN_ARG.token]),
     isOffered: false,
@@ -125,10 +114,10 @@ export function linejoin(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (mode === "aside") return 0;
   enterLine(s, base, id, orEmpty(lane), wait);
   if (wait.waitLevel === 0 && mode !== "served")
-    returnTurn(s, base, orEmpty(lane), offeringLine(s, job[LIMITER_WAIT], wait), wait.line);
+    returnTurn(s, base, orEmpty(lane), offeringLine(s, job[JOB.limiter_wait], wait), wait.line);
   planCheck(s, base, wait.line, s.now());
   scheduleJob(s, base, id, wait.waitDue);
   if (lane !== false && isInBacklog) indexLimited(s, base, id, lane);
-  if (wait.waitLevel === 0 && !hasSteps) restoreTtl(s, base, id, wait.waitToken, job[CLAIM_EXPIRES]);
+  if (wait.waitLevel === 0 && !hasSteps) restoreTtl(s, base, id, wait.waitToken, job[JOB.claim_expires]);
   return 1;
 }

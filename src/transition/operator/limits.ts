@@ -11,21 +11,18 @@ import { checkLimits } from "../check/operator/limits.generated.ts";
 import { LIMITS_ARG, LIMITS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearBackoff, clearCooldown, typeCheckBackoffs, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
-import { burstOf, changesCounting } from "../store/limits/rate-arithmetic.ts";
+import { burstOf, changesCounting, RULE } from "../store/limits/rate-arithmetic.ts";
 import { clearWindowCount, forgetSpent, typeCheckRates } from "../store/limits/rates.ts";
 import { clearSetting, clearSettings, readSettings, writeSettings } from "../store/settings.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 import { typeCheckLeases } from "../store/states/leases.ts";
 
-/** The position of `max` in the stored rate. */
-const MAX = 2;
-
 /** Sets or removes the rate limit. */
 function setRate(s: Server, base: Bytes, args: Bytes[]): void {
-  const before = readSettings(s, base, ["duration", "burst", "max"]);
+  const before = readSettings(s, base, RULE.all);
   const burst = burstOf(args, LIMITS_ARG.max);
   const isAnew = args[LIMITS_ARG.max] === "0" || changesCounting(before, args[LIMITS_ARG.duration], burst);
-  if (!isAnew && before[MAX] === args[LIMITS_ARG.max]) return;
+  if (!isAnew && before[RULE.max] === args[LIMITS_ARG.max]) return;
   clearCooldown(s, base, "");
   clearBackoff(s, base, "");
   clearWindowCount(s, base);

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
+import { layout } from "../layout.ts";
 import { PRIORITY_ARG, PRIORITY_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { PRIORITY_GONE, PRIORITY_OK } from "../spec-names.generated.ts";
@@ -14,10 +15,8 @@ import { moveInLine } from "../store/limits/lines.ts";
 import { scoreInState } from "../store/states/membership.ts";
 import { FRONT, orderOf, placeOne, sideOf } from "../store/states/ready.ts";
 
-/** Positions in the fields that {@link priority} reads. */
-const STATE = 0;
-const LANE = 1;
-const LIMITER_WAIT = 2;
+/** The fields that {@link priority} reads. */
+const JOB = layout(["state", "group", "limiter_wait"]);
 
 /** Keys: row, pending, schedule, base. Arguments: id, priority, optionally lifo. Returns 1, or -1 if it is gone. */
 export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -27,9 +26,9 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const row = keys[PRIORITY_KEY.row];
   const id = args[PRIORITY_ARG.id];
   const level = args[PRIORITY_ARG.priority];
-  const fields = readFields(s, row, ["state", "group", "limiter_wait"]);
-  const state = fields[STATE];
-  const lane = fields[LANE];
+  const fields = readFields(s, row, JOB.all);
+  const state = fields[JOB.state];
+  const lane = fields[JOB.group];
   if (state === false) return PRIORITY_GONE;
 
   if (state !== "scheduled" && state !== "pending") return s.error("EMQSTATE not waiting");
@@ -43,7 +42,7 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (state === "pending" && score !== "-1") {
     placeOne(s, base, id, lane, s.num(level), isLifo ? FRONT : sideOf(orderOf(s, base, lane), false, false));
   }
-  const wait = fields[LIMITER_WAIT];
+  const wait = fields[JOB.limiter_wait];
   if (wait !== false) moveInLine(s, base, id, orEmpty(lane), wait);
   return PRIORITY_OK;
 }

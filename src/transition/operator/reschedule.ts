@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { checkReschedule } from "../check/operator/reschedule.generated.ts";
+import { layout } from "../layout.ts";
 import { isFollower } from "../logic/deduplication/follower.ts";
 import { RESCHEDULE_ARG, RESCHEDULE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -21,15 +22,8 @@ import { signalDue } from "../store/states/change.ts";
 import { readDueTime, scheduleJob, unscheduleJob } from "../store/states/schedule.ts";
 import { isSuspended, moveSleeps } from "../store/steps/journal.ts";
 
-/** Positions in the job's fields. */
-const STATE = 0;
-const EXPIRES = 1;
-const DUE = 2;
-const FOLLOW_AT = 3;
-const ATTEMPTS = 4;
-const STEPS = 5;
-const LANE = 6;
-const LIMITER_WAIT = 7;
+/** The job's fields. */
+const JOB = layout(["state", "expires", "due", "follow_at", "attempts", "steps", "group", "limiter_wait"]);
 
 /** Changes the earliest start of a job that also waits for its turn. `field` stores that time. */
 function moveStart(
@@ -40,8 +34,8 @@ function moveStart(
   field: Attribute,
   due: number,
 ): number {
-  const before = fields[field === "due" ? DUE : FOLLOW_AT];
-  const expires = fields[EXPIRES];
+  const before = fields[field === "due" ? JOB.due : JOB.follow_at];
+  const expires = fields[JOB.expires];
   const from = before !== false && s.int(before, 0, NUMBER_MAX) ? s.num(before) : s.now();
   typeCheckTtls(s, base);
   replaceField(s, jobKey(base, id), field, due);
@@ -56,33 +50,24 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const row = keys[RESCHEDULE_KEY.row];
   const base = keys[RESCHEDULE_KEY.base];
   const id = args[RESCHEDULE_ARG.id];
-  const fields = readFields(s, row, [
-    "state",
-    "expires",
-    "due",
-    "follow_at",
-    "attempts",
-    "steps",
-    "group",
-    "limiter_wait",
-  ]);
-  const state = fields[STATE];
-  const expires = fields[EXPIRES];
+  const fields = readFields(s, row, JOB.all);
+  const state = fields[JOB.state];
+  const expires = fields[JOB.expires];
   if (state === false) return RESCHEDULE_GONE;
   if (expires !== false) demandTtlChange(s, base);
   const ms = s.num(args[RESCHEDULE_ARG.ms]);
   const due = args[RESCHEDULE_ARG.mode] === "in" ? dueIn(s, ms) : ms;
   const keepsTurn = args.length > RESCHEDULE_ARG.turn;
-  if (keepsTurn && state === "pending" && fields[DUE] !== false) return moveStart(s, base, id, fields, "due", due);
+  if (keepsTurn && state === "pending" && fields[JOB.due] !== false) return moveStart(s, base, id, fields, "due", due);
   const before = readDueTime(s, base, id);
   if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
   if (keepsTurn && isFollower(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
   if (expires !== false) typeCheckTtls(s, base);
-  const lane = fields[LANE];
-  const isLimited = fields[LIMITER_WAIT] !== false && lane !== false && isListedAsLimited(s, base, id, lane);
+  const lane = fields[JOB.group];
+  const isLimited = fields[JOB.limiter_wait] !== false && lane !== false && isListedAsLimited(s, base, id, lane);
   unscheduleJob(s, base, id);
   // A job at a step still resumes at its old time, because a wait may time out then.
-  const isAtStep = isSuspended(fields[STEPS], fields[ATTEMPTS]);
+  const isAtStep = isSuspended(fields[JOB.steps], fields[JOB.attempts]);
   if (isAtStep) moveSleeps(s, row, due);
   const at = isAtStep ? Math.min(due, s.num(before)) : due;
   scheduleJob(s, base, id, at);

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkState } from "../check/read/state.generated.ts";
+import { layout } from "../layout.ts";
 import { STATE_ARG, STATE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isFinished } from "../store/finished/finished.ts";
@@ -11,9 +12,8 @@ import { readFields } from "../store/jobs/job.ts";
 import { scoreInLane } from "../store/lanes/lane-jobs.ts";
 import { scoreInState } from "../store/states/membership.ts";
 
-/** Positions in the fields that {@link state} reads. */
-const STATE = 0;
-const LANE = 1;
+/** The fields that {@link state} reads. */
+const JOB = layout(["state", "group"]);
 
 /** Keys: pending, active, schedule, dead, row, base. Arguments: id. Returns the state name. */
 export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -25,9 +25,9 @@ export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   for (const listed of ["pending", "active", "scheduled", "dead"]) {
     if (scoreInState(s, base, listed, false, id) !== false) return listed;
   }
-  const fields = readFields(s, row, ["state", "group"]);
-  const state = fields[STATE];
-  const lane = fields[LANE];
+  const fields = readFields(s, row, JOB.all);
+  const state = fields[JOB.state];
+  const lane = fields[JOB.group];
   if (state === false) return "absent";
   if (state === "awaiting_children") return state;
   if (lane !== false && scoreInLane(s, base, lane, id) !== false) return "pending";

@@ -13,15 +13,14 @@ import { RPAUSE_CHANGED, RPAUSE_DONE, RPAUSE_GONE } from "../spec-names.generate
 import { notifyWorkers } from "../store/events/events.ts";
 import {
   clearRecordFields,
-  FIRED_FIELD,
   isOfRevision,
   moveNextRun,
   numberOf,
   pausedOccurrence,
+  RECORD,
   readNextRun,
   readRecord,
   readRecordField,
-  TEMPLATE_FIELD,
   withinEnd,
   writeNextRun,
   writeRecordFields,
@@ -36,7 +35,7 @@ export function rpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const name = args[RPAUSE_ARG.name];
   const score = readNextRun(s, set, name);
   const fields = readRecord(s, record);
-  if (fields[TEMPLATE_FIELD] === false || score === false) return RPAUSE_GONE;
+  if (fields[RECORD.template] === false || score === false) return RPAUSE_GONE;
   if (!isOfRevision(s, fields, args[RPAUSE_ARG.rev])) return RPAUSE_CHANGED;
   const kept = pausedOccurrence(s, score, readRecordField(s, record, "paused"));
   if ((kept !== false) === (args[RPAUSE_ARG.mode] === "on")) return RPAUSE_DONE;
@@ -50,7 +49,7 @@ export function rpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     s,
     fields,
     keptAt > s.now() ? keptAt : s.num(args[RPAUSE_ARG.nextAt]),
-    numberOf(s, fields[FIRED_FIELD]),
+    numberOf(s, fields[RECORD.fired]),
   );
   notifyWorkers(s, keys[RPAUSE_KEY.base], "r", "");
   clearRecordFields(s, record, ["paused"]);

@@ -12,16 +12,14 @@ import type { Server, TransitionReply } from "../server.ts";
 import { SKIP_CHANGED, SKIP_GONE, SKIP_SKIPPED } from "../spec-names.generated.ts";
 import { findAudience, NO_AUDIENCE } from "../store/events/events.ts";
 import {
-  FIRED_FIELD,
   isNextAt,
   isOfRevision,
   moveNextRun,
   noteSkipped,
   numberOf,
+  RECORD,
   readNextRun,
   readRecord,
-  SKIPPED_FIELD,
-  TEMPLATE_FIELD,
   unindexScheduler,
   withinEnd,
 } from "../store/schedulers.ts";
@@ -35,16 +33,16 @@ export function skip(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const name = args[SKIP_ARG.name];
   const score = readNextRun(s, set, name);
   const fields = readRecord(s, record);
-  if (fields[TEMPLATE_FIELD] === false) {
+  if (fields[RECORD.template] === false) {
     unindexScheduler(s, set, name);
     return SKIP_GONE;
   }
   if (!isNextAt(s, score, args[SKIP_ARG.dueAt]) || !isOfRevision(s, fields, args[SKIP_ARG.rev])) return SKIP_CHANGED;
-  const next = withinEnd(s, fields, s.num(args[SKIP_ARG.nextAt]), numberOf(s, fields[FIRED_FIELD]));
+  const next = withinEnd(s, fields, s.num(args[SKIP_ARG.nextAt]), numberOf(s, fields[RECORD.fired]));
   const count = s.num(args[SKIP_ARG.skipped]);
   if (count > 0 && findAudience(s, keys[SKIP_KEY.base]) > NO_AUDIENCE)
     emitSkipped(s, keys[SKIP_KEY.base], name, count, args[SKIP_ARG.skipSlot], args[SKIP_ARG.why]);
   moveNextRun(s, set, name, next);
-  if (count > 0) noteSkipped(s, record, fields[SKIPPED_FIELD], count, args[SKIP_ARG.skipSlot], args[SKIP_ARG.why]);
+  if (count > 0) noteSkipped(s, record, fields[RECORD.skipped], count, args[SKIP_ARG.skipSlot], args[SKIP_ARG.why]);
   return SKIP_SKIPPED;
 }

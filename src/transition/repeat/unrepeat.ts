@@ -7,14 +7,7 @@ import { checkUnrepeat } from "../check/repeat/unrepeat.generated.ts";
 import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import { UNREPEAT_ARG, UNREPEAT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import {
-  deleteRecord,
-  LANE_FIELD,
-  OVERLAP_FIELD,
-  readRecord,
-  typeCheckSchedulers,
-  unindexScheduler,
-} from "../store/schedulers.ts";
+import { deleteRecord, RECORD, readRecord, typeCheckSchedulers, unindexScheduler } from "../store/schedulers.ts";
 
 /** Keys: set, record, base. Argument: name. Returns 1, or 0 if it was not in the set. */
 export function unrepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -25,8 +18,8 @@ export function unrepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const base = keys[UNREPEAT_KEY.base];
   const fields = readRecord(s, record);
   typeCheckSchedulers(s, set);
-  const lane = fields[LANE_FIELD];
-  const hasLane = mayFreeLane(s, base, fields[OVERLAP_FIELD], lane);
+  const lane = fields[RECORD.group];
+  const hasLane = mayFreeLane(s, base, fields[RECORD.overlap], lane);
   const removed = unindexScheduler(s, set, args[UNREPEAT_ARG.name]);
   deleteRecord(s, record);
   // After the deletions, so that it works at `maxmemory`.

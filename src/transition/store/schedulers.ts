@@ -8,39 +8,28 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { ENDED_AT } from "../../protocol/shared-values.ts";
 import { numberIn } from "../bound.ts";
+import { layout } from "../layout.ts";
 import type { Argument, Server } from "../server.ts";
 import { cronKey, queueKey, repeatsKey, schedulerKey } from "./keys.ts";
 
-/** Fields in the order in which {@link readRecord} reads them. */
-export const EVERY_FIELD = 0;
-export const TEMPLATE_FIELD = 1;
-export const REV_FIELD = 2;
-export const LIMIT_FIELD = 3;
-export const UNTIL_FIELD = 4;
-export const OVERLAP_FIELD = 5;
-export const FIRED_FIELD = 6;
-export const LAST_FIELD = 7;
-export const LANE_FIELD = 8;
-export const SKIPPED_FIELD = 9;
-export const EARLIER_FIELD = 10;
+/** The fields that {@link readRecord} returns. */
+export const RECORD = layout([
+  "every_ms",
+  "template",
+  "rev",
+  "limit",
+  "until",
+  "overlap",
+  "fired",
+  "last",
+  "group",
+  "skipped",
+  "earlier",
+]);
 
 /** Reads the record fields that operations use. A missing template means the record does not exist. */
 export function readRecord(s: Server, record: Bytes): (Bytes | false)[] {
-  return s.call(
-    "HMGET",
-    record,
-    "every_ms",
-    "template",
-    "rev",
-    "limit",
-    "until",
-    "overlap",
-    "fired",
-    "last",
-    "group",
-    "skipped",
-    "earlier",
-  );
+  return s.call("HMGET", record, ...RECORD.all);
 }
 
 /** Parses a record field; 0 if absent or invalid. */
@@ -60,13 +49,13 @@ export function pausedOccurrence(s: Server, score: Bytes | false, paused: Bytes 
 
 /** Whether the record has the expected revision; 0 matches any. */
 export function isOfRevision(s: Server, fields: (Bytes | false)[], rev: Bytes): boolean {
-  return rev === "0" || numberOf(s, fields[REV_FIELD]) === s.num(rev);
+  return rev === "0" || numberOf(s, fields[RECORD.rev]) === s.num(rev);
 }
 
 /** Returns the next occurrence's score, or `ENDED_AT` if the scheduler has ended after `fired` occurrences. */
 export function withinEnd(s: Server, fields: (Bytes | false)[], at: number, fired: number): number {
-  const limit = fields[LIMIT_FIELD];
-  const until = fields[UNTIL_FIELD];
+  const limit = fields[RECORD.limit];
+  const until = fields[RECORD.until];
   if (limit !== false && fired >= numberOf(s, limit)) return ENDED_AT;
   if (until !== false && at > numberOf(s, until)) return ENDED_AT;
   return at;

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { PARKED_AT } from "../../../protocol/shared-values.ts";
+import { layout } from "../../layout.ts";
 import type { Server } from "../../server.ts";
 import { isCancelled } from "../../store/jobs/causes.ts";
 import { readFields } from "../../store/jobs/job.ts";
@@ -13,19 +14,21 @@ import { readDueTime } from "../../store/states/schedule.ts";
 /** Maximum followers that one retry or add passes to find its place. */
 const CHAIN_MAX = 1000;
 
-/** Fields of a holder or a follower, in the order in which {@link readRow} reads them. */
-export const STATE = 0;
-export const LANE = 1;
-export const DEDUP = 2;
-export const ALIAS = 3;
-export const NEXT = 4;
-export const ATTEMPTS = 5;
-export const LATEST = 6;
-export const HELD = 7;
-export const SUSPENDED = 8;
-export const CANCEL = 9;
-export const WITHDRAWN = 10;
-const FOLLOWS = 11;
+/** The fields of a holder or a follower, as {@link readRow} returns them. */
+export const ROW = layout([
+  "state",
+  "group",
+  "dedup",
+  "alias",
+  "next",
+  "attempts",
+  "latest",
+  "held",
+  "suspended",
+  "cancel",
+  "withdrawn",
+  "follows",
+]);
 
 /** Where a walk has stopped. */
 export interface LineEnd {
@@ -39,20 +42,7 @@ export interface LineEnd {
 }
 
 export function readRow(s: Server, row: Bytes): (Bytes | false)[] {
-  return readFields(s, row, [
-    "state",
-    "group",
-    "dedup",
-    "alias",
-    "next",
-    "attempts",
-    "latest",
-    "held",
-    "suspended",
-    "cancel",
-    "withdrawn",
-    "follows",
-  ]);
+  return readFields(s, row, ROW.all);
 }
 
 /**
@@ -71,15 +61,15 @@ export function walkLine(s: Server, base: Bytes, first: Bytes, linked: Bytes | f
   while (next !== false) {
     const row = jobKey(base, next);
     const fields = readRow(s, row);
-    if (fields[STATE] !== "scheduled" || fields[FOLLOWS] !== last) break;
+    if (fields[ROW.state] !== "scheduled" || fields[ROW.follows] !== last) break;
     const score = readDueTime(s, base, next);
     if (score === false || !s.int(score, PARKED_AT, PARKED_AT)) break;
-    const isHeir = name !== "" && (fields[DEDUP] === name || fields[ALIAS] === name) && !isCancelled(s, row);
+    const isHeir = name !== "" && (fields[ROW.dedup] === name || fields[ROW.alias] === name) && !isCancelled(s, row);
     if (isHeir || count === CHAIN_MAX) return { last, fields: lastFields, ahead, next };
     ahead = last;
     last = next;
     lastFields = fields;
-    next = fields[NEXT];
+    next = fields[ROW.next];
     count += 1;
   }
   return { last, fields: lastFields, ahead, next: "" };

@@ -6,6 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { layout } from "../../layout.ts";
 import { ADMIT_RUN } from "../../positions.generated.ts";
 import type { Server } from "../../server.ts";
 import { ADMIT_ALIAS_HELD, ADMIT_LETTER_RESULT_WAIT, ADMIT_REPLACED_WAITING } from "../../spec-names.generated.ts";
@@ -14,16 +15,14 @@ import { readFields } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
 import { type Admission, offsetOf } from "./admission.ts";
 
-/** Positions of the job's fields, as they are read below. */
-const STATE = 0;
-const WAIT = 1;
-const WAITERS = 2;
+/** The job's fields. */
+const JOB = layout(["state", "wait", "waiters"]);
 
 function markUnfinished(s: Server, row: Bytes, ms: number): void {
-  const fields = readFields(s, row, ["state", "wait", "waiters"]);
-  const state = fields[STATE];
+  const fields = readFields(s, row, JOB.all);
+  const state = fields[JOB.state];
   if (state !== false && state !== "completed" && state !== "dead")
-    addWaiter(s, row, fields[WAIT], fields[WAITERS], ms);
+    addWaiter(s, row, fields[JOB.wait], fields[JOB.waiters], ms);
 }
 
 /**

@@ -8,7 +8,7 @@ import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { countOf, readField } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
-import { CURSOR_AHEAD, CURSOR_CREDIT, CURSOR_SHARE, readCursor, writeCursor } from "../../store/lanes/cursor.ts";
+import { CURSOR, readCursor, writeCursor } from "../../store/lanes/cursor.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../../store/lanes/lane-settings.ts";
 import { firstOnRing, moveToHead } from "../../store/lanes/ring.ts";
@@ -24,9 +24,9 @@ export function restoreTurns(s: Server, base: Bytes, ids: Bytes[]): void {
   const head = firstOnRing(s, base);
   if (head === false) return;
   const cursor = readCursor(s, base);
-  const credit = cursor === false ? 0 : countOf(s, cursor[CURSOR_CREDIT]);
+  const credit = cursor === false ? 0 : countOf(s, cursor[CURSOR.credit]);
   // The number of lanes before the turn of the jobs without a lane, or -1 if there are none.
-  let ahead = cursor === false ? -1 : numberIn(s, cursor[CURSOR_AHEAD], NUMBER_MAX, -1);
+  let ahead = cursor === false ? -1 : numberIn(s, cursor[CURSOR.ahead], NUMBER_MAX, -1);
   for (let i = ids.length - 1; i >= 0; i -= 1) {
     const lane = readField(s, jobKey(base, ids[i]), "group");
     if (lane === false) ahead = credit > 0 ? 1 : 0;
@@ -38,7 +38,7 @@ export function restoreTurns(s: Server, base: Bytes, ids: Bytes[]): void {
   }
   // The credit belongs to the first lane, so a lane in the middle of its turn stays there.
   if (credit > 0) moveToHead(s, base, head);
-  if (ahead >= 0) writeCursor(s, base, 0, credit, cursor === false ? 0 : countOf(s, cursor[CURSOR_SHARE]), ahead);
+  if (ahead >= 0) writeCursor(s, base, 0, credit, cursor === false ? 0 : countOf(s, cursor[CURSOR.share]), ahead);
 }
 
 function endsTurn(s: Server, base: Bytes, lane: Bytes, count: number): boolean {

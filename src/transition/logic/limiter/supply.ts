@@ -4,16 +4,11 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import {
+  CONTENTION,
   countHeldPermits,
   countPermitWaiters,
-  LEAD,
   type Limiter,
-  NEWCOMER_COUNT,
-  PAUSED_UNTIL,
-  QUEUE_COUNT,
-  REPORTED_LIMITS,
   readContention,
-  WAITER_COST,
 } from "../../store/limits/permits.ts";
 import { type Quota, UNITS_MAX } from "../../store/limits/quota.ts";
 import { RATE_MAX } from "../../store/limits/rate-arithmetic.ts";
@@ -57,11 +52,11 @@ export function readSupply(
 ): PermitSupply {
   const heldPermits = countHeldPermits(s, limiter);
   const waiters = countPermitWaiters(s, limiter);
-  const fields = readContention(s, limiter);
+  const contention = readContention(s, limiter);
   const windows = readWindows(s, limiter, args, from);
-  const queues = readWaitingQueues(s, limiter, fields[QUEUE_COUNT]);
-  const pausedMs = Math.max(0, numberIn(s, fields[PAUSED_UNTIL], NUMBER_MAX, 0) - s.now());
-  const waiterCost = numberIn(s, fields[WAITER_COST], UNITS_MAX, 1);
+  const queues = readWaitingQueues(s, limiter, contention[CONTENTION.queues]);
+  const pausedMs = Math.max(0, numberIn(s, contention[CONTENTION.paused], NUMBER_MAX, 0) - s.now());
+  const waiterCost = numberIn(s, contention[CONTENTION.cost], UNITS_MAX, 1);
   const freePermits = concurrency === 0 ? NUMBER_MAX : concurrency - heldPermits;
   return {
     windows,
@@ -71,9 +66,9 @@ export function readSupply(
     waiters,
     waiterCost,
     queues,
-    storedNewcomers: fields[NEWCOMER_COUNT],
-    storedLead: fields[LEAD],
-    storedLimits: fields[REPORTED_LIMITS],
+    storedNewcomers: contention[CONTENTION.new],
+    storedLead: contention[CONTENTION.lead],
+    storedLimits: contention[CONTENTION.limits],
   };
 }
 

@@ -7,17 +7,18 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EXEMPT_RATE } from "../../../protocol/shared-values.ts";
+import { layout } from "../../layout.ts";
 import type { Server } from "../../server.ts";
 import { isServable } from "../../store/lanes/lane.ts";
 import { exemptionsOf, hasFlag, type LaneDefaults } from "../../store/lanes/lane-defaults.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { leaveRing } from "../../store/lanes/ring.ts";
 import { startBackoff, typeCheckBackoffs } from "../../store/limits/cooldowns.ts";
-import { type Rate, rateOf } from "../../store/limits/rate-arithmetic.ts";
+import { type Rate, rateOf, USAGE } from "../../store/limits/rate-arithmetic.ts";
 import { readDefaultRateUsage, readLaneRate } from "../../store/limits/rates.ts";
 
-/** The position of the field that names the duration and algorithm by which the usage was counted. */
-const COUNTING = 3;
+/** A lane's usage of the default limit. `counting` names the duration and algorithm by which it was counted. */
+const DEFAULT_USAGE = layout([...USAGE.all, "counting"]);
 
 /** Returns the default rate limit with a lane's usage, or `false`. @cold */
 export function readDefaultRate(
@@ -33,7 +34,14 @@ export function readDefaultRate(
   const counting = burst === false ? duration : `${duration}/${burst}`;
   const stored = readDefaultRateUsage(s, base, lane);
   const unused: (Bytes | false)[] = [false, false, false];
-  const rate = rateOf(s, lane, defaults.rateMax, duration, burst, stored[COUNTING] === counting ? stored : unused);
+  const rate = rateOf(
+    s,
+    lane,
+    defaults.rateMax,
+    duration,
+    burst,
+    stored[DEFAULT_USAGE.counting] === counting ? stored : unused,
+  );
   if (rate !== false) rate.counting = counting;
   return rate;
 }

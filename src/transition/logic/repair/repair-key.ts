@@ -12,7 +12,7 @@ import { jobExists } from "../../store/jobs/job.ts";
 import { freeName, nameOwner, nameTtl } from "../../store/jobs/names.ts";
 import { boundTokens } from "../../store/jobs/tokens.ts";
 import { jobKey } from "../../store/keys.ts";
-import { CURSOR_CREDIT, CURSOR_PASSED, CURSOR_SHARE, clearCursor, readCursor } from "../../store/lanes/cursor.ts";
+import { CURSOR, clearCursor, readCursor } from "../../store/lanes/cursor.ts";
 import { boundHalts } from "../../store/limits/halts.ts";
 import { clearWindowCount, readWindowCount, windowTtl } from "../../store/limits/rates.ts";
 import {
@@ -81,7 +81,7 @@ function isSigned(s: Server, text: Bytes | false): boolean {
 export function repairCursor(s: Server, base: Bytes): number {
   const fields = readCursor(s, base);
   if (fields === false) return RIGHT;
-  if (isCount(s, fields[CURSOR_PASSED]) && isSigned(s, fields[CURSOR_CREDIT]) && isCount(s, fields[CURSOR_SHARE]))
+  if (isCount(s, fields[CURSOR.passed]) && isSigned(s, fields[CURSOR.credit]) && isCount(s, fields[CURSOR.share]))
     return RIGHT;
   clearCursor(s, base);
   return REPAIRED;

@@ -27,18 +27,13 @@ import { clearCooldown } from "../../store/limits/cooldowns.ts";
 import { cooldownOf, countLeased } from "./evidence.ts";
 import { REPAIRED, RIGHT } from "./repair-job.ts";
 
-/** Positions in the fields that {@link countHolding} reads. */
-const STATE = 0;
-const LANE = 1;
-const HELD = 2;
-
 /** How many of the given jobs are scheduled and hold the lane. */
 function countHolding(s: Server, base: Bytes, lane: Bytes, ids: Bytes[]): number {
   let count = 0;
   for (const id of ids) {
     if (s.branded(id)) {
-      const fields = readFields(s, jobKey(base, id), ["state", "group", "held"]);
-      if (fields[STATE] === "scheduled" && fields[LANE] === lane && fields[HELD] !== false) count += 1;
+      const [state, jobLane, held] = readFields(s, jobKey(base, id), ["state", "group", "held"]);
+      if (state === "scheduled" && jobLane === lane && held !== false) count += 1;
     }
   }
   return count;

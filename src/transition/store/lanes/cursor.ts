@@ -1,19 +1,17 @@
 /** The position of the round-robin between claims. logic/lane/round-robin.ts explains the fields. */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { layout } from "../../layout.ts";
 import type { Server } from "../../server.ts";
 import { cursorKey } from "../keys.ts";
 
-/** Positions in the fields that {@link readCursor} returns. */
-export const CURSOR_PASSED = 0;
-export const CURSOR_CREDIT = 1;
-export const CURSOR_SHARE = 2;
-export const CURSOR_AHEAD = 3;
+/** The fields that {@link readCursor} returns. */
+export const CURSOR = layout(["passed", "credit", "share", "ahead"]);
 
 /** Returns the fields of `cursor`, or `false` if it has none of them. */
 export function readCursor(s: Server, base: Bytes): (Bytes | false)[] | false {
-  const place = s.call("HMGET", cursorKey(base), "passed", "credit", "share", "ahead");
-  return place[CURSOR_PASSED] === false && place[CURSOR_CREDIT] === false && place[CURSOR_SHARE] === false
+  const place = s.call("HMGET", cursorKey(base), ...CURSOR.all);
+  return place[CURSOR.passed] === false && place[CURSOR.credit] === false && place[CURSOR.share] === false
     ? false
     : place;
 }
@@ -31,7 +29,7 @@ export function writeCursor(
 
 /** Whether lanes take turns of one job each, and `pending` does not wait. Then only `passed` changes. @inline */
 export function isSimpleCursor(stored: (Bytes | false)[]): boolean {
-  return stored[CURSOR_CREDIT] === "0" && stored[CURSOR_SHARE] === "1" && stored[CURSOR_AHEAD] === "-1";
+  return stored[CURSOR.credit] === "0" && stored[CURSOR.share] === "1" && stored[CURSOR.ahead] === "-1";
 }
 
 /** Stores `passed` alone. It is the only field that slot fairness uses. */

@@ -9,6 +9,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NOT_ACTIVE_ERROR } from "../../../protocol/shared-values.ts";
+import { layout } from "../../layout.ts";
 import type { Server } from "../../server.ts";
 import { clearField, clearFields, countOf, readFields, setCount, writeField } from "../jobs/job.ts";
 import { jobKey } from "../keys.ts";
@@ -16,24 +17,23 @@ import { occupyLane, releaseLane } from "../lanes/lane.ts";
 import { dropLease } from "./leases.ts";
 import { stopWaiting } from "./ready.ts";
 
-// Positions in `jobFields`.
-
-/** `attempts`, which is the fencing token. */
-export const JOB_TOKEN = 0;
-export const JOB_STATE = 1;
-export const JOB_OWNER = 2;
-/** `group`. */
-export const JOB_LANE = 3;
-export const JOB_PRIORITY = 4;
-export const JOB_STALLED = 5;
-export const JOB_DEFERRED = 6;
-export const JOB_CANCEL = 7;
-export const JOB_DEDUP = 8;
-export const JOB_WAIT = 9;
-export const JOB_PARENT = 10;
-export const JOB_RESERVED = 11;
-export const JOB_STARTED_AT = 12;
-export const JOB_TAGS = 13;
+/** The layout of `jobFields`. `attempts` is the fencing token, and `group` the lane. */
+export const JOB = layout([
+  "attempts",
+  "state",
+  "owner",
+  "group",
+  "priority",
+  "stalled",
+  "deferred",
+  "cancel",
+  "dedup",
+  "wait",
+  "parent",
+  "reserved",
+  "started_at",
+  "tags",
+]);
 
 /**
  * Reads the fields that an acknowledgement needs.
@@ -42,27 +42,12 @@ export const JOB_TAGS = 13;
  * as a stall, so that a late acknowledgement reverts both kinds of expiry in the same way.
  */
 export function readJobFields(s: Server, row: Bytes): (Bytes | false)[] {
-  const jobFields = readFields(s, row, [
-    "attempts",
-    "state",
-    "owner",
-    "group",
-    "priority",
-    "stalled",
-    "deferred",
-    "cancel",
-    "dedup",
-    "wait",
-    "parent",
-    "reserved",
-    "started_at",
-    "tags",
-  ]);
-  const token = jobFields[JOB_TOKEN];
-  if (jobFields[JOB_OWNER] === "" && token !== false && jobFields[JOB_RESERVED] === `-${token}`) {
-    jobFields[JOB_STALLED] = s.text(countOf(s, jobFields[JOB_STALLED]) + 1);
-    jobFields[JOB_DEFERRED] = s.text(countOf(s, jobFields[JOB_DEFERRED]) - 1);
-    jobFields[JOB_RESERVED] = token;
+  const jobFields = readFields(s, row, JOB.all);
+  const token = jobFields[JOB.attempts];
+  if (jobFields[JOB.owner] === "" && token !== false && jobFields[JOB.reserved] === `-${token}`) {
+    jobFields[JOB.stalled] = s.text(countOf(s, jobFields[JOB.stalled]) + 1);
+    jobFields[JOB.deferred] = s.text(countOf(s, jobFields[JOB.deferred]) - 1);
+    jobFields[JOB.reserved] = token;
   }
   return jobFields;
 }
@@ -82,25 +67,25 @@ export function hasOtherOwner(owner: Bytes | false, worker: Bytes): boolean {
 
 /** Validates an acknowledgement and returns an error or an empty string. The command supplies `gone` and `stale`. */
 export function judge(jobFields: (Bytes | false)[], token: Bytes, gone: Bytes, stale: Bytes): Bytes {
-  const attempts = jobFields[JOB_TOKEN];
+  const attempts = jobFields[JOB.attempts];
   if (attempts === false) return gone;
   if (token === "0" || attempts !== token) return stale;
-  const state = jobFields[JOB_STATE];
-  if (state === "active" || (state === "pending" && jobFields[JOB_OWNER] !== false)) return "";
+  const state = jobFields[JOB.state];
+  if (state === "active" || (state === "pending" && jobFields[JOB.owner] !== false)) return "";
   return NOT_ACTIVE_ERROR;
 }
 
 /** Removes a stalled job from its waiting set and reverts the stall count, since its worker did not crash. */
 function leaveWaiting(s: Server, base: Bytes, id: Bytes, jobFields: (Bytes | false)[]): void {
-  stopWaiting(s, base, id, jobFields[JOB_LANE]);
-  setCount(s, jobKey(base, id), "stalled", countOf(s, jobFields[JOB_STALLED]) - 1);
-  if (jobFields[JOB_RESERVED] !== false) setCount(s, jobKey(base, id), "deferred", countOf(s, jobFields[JOB_DEFERRED]));
+  stopWaiting(s, base, id, jobFields[JOB.group]);
+  setCount(s, jobKey(base, id), "stalled", countOf(s, jobFields[JOB.stalled]) - 1);
+  if (jobFields[JOB.reserved] !== false) setCount(s, jobKey(base, id), "deferred", countOf(s, jobFields[JOB.deferred]));
 }
 
 /** Removes an acknowledged job from its set without updating its hash, which is about to be deleted. */
 export function leavePlace(s: Server, base: Bytes, id: Bytes, jobFields: (Bytes | false)[]): void {
-  const lane = jobFields[JOB_LANE];
-  if (jobFields[JOB_STATE] === "active") {
+  const lane = jobFields[JOB.group];
+  if (jobFields[JOB.state] === "active") {
     dropLease(s, base, id);
     if (lane !== false) releaseLane(s, base, lane);
   } else leaveWaiting(s, base, id, jobFields);
@@ -108,17 +93,17 @@ export function leavePlace(s: Server, base: Bytes, id: Bytes, jobFields: (Bytes 
 
 /** Releases an acknowledged job's lease. A late acknowledgement also reverts the stall. */
 export function endLease(s: Server, base: Bytes, id: Bytes, jobFields: (Bytes | false)[]): void {
-  const lane = jobFields[JOB_LANE];
+  const lane = jobFields[JOB.group];
   const row = jobKey(base, id);
   leavePlace(s, base, id, jobFields);
   if (lane === false) clearField(s, row, "owner");
   else clearFields(s, row, ["owner", "held"]);
-  if (jobFields[JOB_RESERVED] !== false) clearFields(s, row, ["reserved", "drained"]);
+  if (jobFields[JOB.reserved] !== false) clearFields(s, row, ["reserved", "drained"]);
 }
 
 /** Releases an acknowledged job's lease but keeps it counted as active, so that it blocks its ordered lane. */
 export function keepLane(s: Server, base: Bytes, id: Bytes, jobFields: (Bytes | false)[], lane: Bytes): void {
-  if (jobFields[JOB_STATE] === "active") dropLease(s, base, id);
+  if (jobFields[JOB.state] === "active") dropLease(s, base, id);
   else {
     leaveWaiting(s, base, id, jobFields);
     occupyLane(s, base, lane);

@@ -8,7 +8,7 @@ import { clearField, clearFields, orEmpty } from "../jobs/job.ts";
 import { jobKey } from "../keys.ts";
 import { endAbsence } from "../lanes/away-jobs.ts";
 import { releaseLane } from "../lanes/lane.ts";
-import { endLease, JOB_LANE, JOB_PRIORITY, JOB_STATE, keepLane, leavePlace } from "./acknowledgement.ts";
+import { endLease, JOB, keepLane, leavePlace } from "./acknowledgement.ts";
 import { removeFromAwaiting, typeCheckAwaiting } from "./awaiting.ts";
 import { type Change, noteFreeSlot } from "./change.ts";
 import { stopWaiting } from "./ready.ts";
@@ -40,8 +40,8 @@ export function fromLease(id: Bytes, jobFields: (Bytes | false)[], keepsLane: bo
   return {
     originKind: LEASE,
     jobId: id,
-    jobLane: jobFields[JOB_LANE],
-    jobPriority: jobFields[JOB_PRIORITY],
+    jobLane: jobFields[JOB.group],
+    jobPriority: jobFields[JOB.priority],
     jobFields,
     keepsLane,
   };
@@ -110,8 +110,8 @@ export function leaveFinished(s: Server, base: Bytes, id: Bytes, state: Bytes): 
  */
 export function leaveAnyState(s: Server, base: Bytes, id: Bytes, jobFields: (Bytes | false)[]): void {
   const row = jobKey(base, id);
-  const state = jobFields[JOB_STATE];
-  const lane = jobFields[JOB_LANE];
+  const state = jobFields[JOB.state];
+  const lane = jobFields[JOB.group];
   if (state === "active") endLease(s, base, id, jobFields);
   else if (state === "pending") {
     stopWaiting(s, base, id, lane);
