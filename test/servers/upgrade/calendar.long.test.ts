@@ -16,31 +16,15 @@ beforeAll(async () => {
 
 const MONTHLY = { every: "1 month", startDate: "2099-01-31 09:00", tz: "Europe/Berlin" } as const;
 
-it.each(["Lua", "the new serve"])(
-  "an old worker on %s reports a calendar interval, and leaves it intact",
-  async (kind) => {
-    const { url: connection } = await (kind === "Lua" ? startValkey() : startServe(currentBuild()));
-    const queue = closing(new api.Queue("billing", { connection }));
-    const { info } = await queue.upsertJobScheduler("ada", { ...MONTHLY, immediately: true });
-    await queue.upsertJobScheduler("other", { every: "1h", immediately: true, limit: 1 });
-    const errors: string[] = [];
-    const ran: string[] = [];
-    const ignore = () => {};
-    const logger = { debug: ignore, info: ignore, warn: ignore, error: (line: string) => void errors.push(line) };
-    closing(new old.api.Worker("billing", (job) => void ran.push(job.name), { connection, logger }));
-    await expect
-      .poll(() => [errors.join(), ran], PATIENCE)
-      .toEqual([expect.stringMatching(/"ada".*1 month/), ["other"]]);
-    const oldQueue = closing(new old.api.Queue("billing", { connection }));
-    await expect(oldQueue.skipJobScheduler("ada")).rejects.toMatchObject({ code: "invalid_pattern" });
-    expect((await oldQueue.doctor({ repair: true })).findings).toEqual([]);
-    expect((await queue.getJobScheduler("ada"))?.info).toEqual(info);
-
-    closing(new api.Scheduler(["billing"], { connection }));
-    await expect.poll(() => ran, PATIENCE).toEqual(["other", "ada"]);
-    expect((await queue.getJobScheduler("ada"))?.nextAt).toEqual(new Date("2099-01-31T08:00Z"));
-  },
-);
+it.each(["Lua", "the new serve"])("an old worker on %s runs a calendar interval, and keeps its day", async (kind) => {
+  const { url: connection } = await (kind === "Lua" ? startValkey() : startServe(currentBuild()));
+  const queue = closing(new api.Queue("billing", { connection }));
+  await queue.upsertJobScheduler("ada", { ...MONTHLY, immediately: true });
+  const ran: string[] = [];
+  closing(new old.api.Worker("billing", (job) => void ran.push(job.name), { connection }));
+  await expect.poll(() => ran, PATIENCE).toEqual(["ada"]);
+  expect((await queue.getJobScheduler("ada"))?.nextAt).toEqual(new Date("2099-01-31T08:00Z"));
+});
 
 it("a moved calendar interval survives an export and an import, and the doctor accepts it", async () => {
   const { url: connection } = await startValkey();

@@ -1,21 +1,19 @@
-/** A worker of 0.12.0 cannot decrypt a step's error, so it must leave the job to a current one. */
+/** Each release replays the encrypted error of a step that the other has stored. */
 
 import { expect, it, onTestFinished } from "vitest";
-import type * as Codecs from "../../../src/integrations/codec/index.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { SILENT } from "../../support/silent-logger.ts";
 import { until } from "../../support/until.ts";
-import { type Build, currentBuild, releasedBuild } from "./release.ts";
+import { type Build, currentBuild, LATEST_RELEASE, releasedBuild } from "./release.ts";
 
 const server = useServer();
 
-function start({ api, load }: Build) {
-  const { json, withEncryption } = load("echomq/codec") as typeof Codecs;
+function start({ api, codec: { json, withEncryption } }: Build, name: string) {
   const codec = withEncryption(json, { keys: [{ id: "k", key: new Uint8Array(32).fill(1) }] });
   const options = { connection: server().url, logger: SILENT, codec };
-  const queue = new api.Queue("shop", options);
+  const queue = new api.Queue(name, options);
   const worker = new api.Worker(
-    "shop",
+    name,
     async (_, { step }) => {
       const charge = step.run("charge", () => Promise.reject(new api.UnrecoverableError("declined")));
       const isDeclined = await charge.catch((error: Error) => error.message.includes("declined"));
@@ -28,15 +26,14 @@ function start({ api, load }: Build) {
   return { queue, worker };
 }
 
-it("a workflow that has caught an encrypted error blocks on 0.12.0, and goes on afterwards", async () => {
-  const { queue, worker } = start(currentBuild());
+it.each(["old", "new"])("a workflow that has caught an encrypted error in the %s release goes on", async (by) => {
+  const builds = [await releasedBuild(LATEST_RELEASE), currentBuild()];
+  const [first, second] = by === "old" ? builds : builds.toReversed();
+  const { queue, worker } = start(first!, by);
   const { id } = await queue.add("order", {}, { removeOnComplete: false });
   await until(async () => (await queue.getState(id)) === "scheduled");
   await worker.close();
-  const old = start(await releasedBuild("0.12.0"));
+  start(second!, by);
   await queue.send(id, "go");
-  await until(async () => (await queue.getJob(id))?.blocked !== undefined || (await queue.getState(id)));
-  await old.worker.close();
-  start(currentBuild());
   expect(await queue.result(id)).toBe("pay on delivery");
 });

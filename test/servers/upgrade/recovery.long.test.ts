@@ -52,7 +52,7 @@ it.each([
     const start = ({ api }: Build) => {
       const call = ({ key }: { key: string }) =>
         keys.push(key) === 1 ? Promise.reject(new api.RateLimitError("1h")) : "sent";
-      const order: Handler = (_job, { step }) => step.version(1).then(() => step.run("call", call));
+      const order: Handler = (_job, { step }) => step.run("call", call);
       return closing(new api.Worker("orders", order, { connection, logger, attempts: 1, removeOnComplete: false }));
     };
     const queue = closing(new (currentBuild().api.Queue)("orders", { connection, logger }));

@@ -1,5 +1,5 @@
 /**
- * The builds that upgrade tests compare: this checkout, and each release built from git history.
+ * The builds that upgrade tests compare: this checkout, and releases built from git history.
  *
  * Node loads each through the entry points of its own package.json, as an application does.
  */
@@ -23,8 +23,6 @@ export const RELEASES = Object.keys(COMMITS) as Release[];
 /** The only release whose running processes can share a queue with this checkout. */
 export const LATEST_RELEASE = RELEASES.at(-1)!;
 
-export const OLDER_RELEASES = RELEASES.filter((release) => release !== LATEST_RELEASE);
-
 /** Building a release includes installing its dependencies. */
 export const BUILD_MS_MAX = 600_000;
 
@@ -37,8 +35,6 @@ export const run = promisify(execFile);
 
 export interface Build {
   readonly folder: string;
-  /** Whether every workflow has a version, and blocks by default. That holds since 0.13.0. */
-  readonly hasOneKindOfWorkflow: boolean;
   /** Path of the `echomq` command. */
   readonly cli: string;
   readonly load: NodeJS.Require;
@@ -75,10 +71,9 @@ export async function releasedModule(release: Release): Promise<string> {
 
 function buildIn(folder: string): Build {
   const load = createRequire(join(folder, "package.json"));
-  const { bin, version } = load("echomq/package.json") as { bin: { echomq: string }; version: string };
+  const { bin } = load("echomq/package.json") as { bin: { echomq: string } };
   return {
     folder,
-    hasOneKindOfWorkflow: version.localeCompare("0.13", "en", { numeric: true }) >= 0,
     cli: join(folder, bin.echomq),
     load,
     api: load("echomq") as typeof Api,

@@ -32,7 +32,6 @@ const NODE_WORKER = `
     require("node:fs").writeSync(1, name + " " + n + "\\n");
   };
   const booking = async ({ data }, { step }) => {
-    await step.version(1); // The step of the changelog that lets a workflow by name be rolled back.
     await step.run("reserve", () => effect("reserve", data), { undo: () => effect("release", data) });
     await step.wait("confirm");
     await step.call("score", { queueName: "models", name: "score", data });
@@ -71,7 +70,7 @@ const NODE_WORKER = `
   closeOnSignal(workers);
 `;
 
-/** Has taken the upgrade step that lets running jobs finish at a signal. */
+/** Lets its running jobs finish at a signal. */
 const PYTHON_WORKER = `
 import os
 from echomq import Worker
@@ -134,8 +133,7 @@ class Fleet {
   /** Adds by name, so without lanes, and delivers each round's webhook again in the next round. */
   startProducer(build: Build): () => Promise<void> {
     const queue = this.#queue(build, "shop");
-    const onlyOnce = (id: string): object =>
-      build === current ? { deduplication: { id, ttl: "1d" } } : { idempotencyKey: id };
+    const onlyOnce = (id: string) => ({ deduplication: { id, ttl: "1d" } }) as const;
     const stopping = new AbortController();
     const produce = async () => {
       while (!stopping.signal.aborted) {
@@ -196,7 +194,6 @@ class Fleet {
 
   /** Waits until the workers have caught up with the stopped producers, and the declared limit is stored. */
   async expectIdle(concurrency: number): Promise<void> {
-    // The latest release leaves lanes out of `pending`.
     const [shop, byName] = [this.#queue(current, "shop"), this.#queue(current, "by-name")];
     const left = { pending: 0, active: 0, scheduled: 0, dead: this.#cancelledPerQueue };
     await expect.poll(() => this.#owed, PATIENCE).toBeLessThanOrEqual(0);
@@ -205,15 +202,12 @@ class Fleet {
     await expect.poll(() => shop.limits(), PATIENCE).toMatchObject({ concurrency });
   }
 
-  /** Expects every effect exactly once, and no damage. An old doctor also reports the fields that it does not know. */
+  /** Expects every effect exactly once, and no damage. */
   async expectBalanced(build: Build): Promise<void> {
     const wanted = Array.from({ length: this.rounds }, (_, n) => EFFECTS.map((name) => `${name} ${n}`)).flat();
     expect(this.ledger.toSorted()).toEqual([...wanted, ...this.#booked].toSorted());
-    for (const name of ["shop", "by-name", "models"]) {
-      const queue = this.#queue(build, name);
-      if (build === current) expect((await queue.doctor()).findings, name).toEqual([]);
-      else await expectNoDamage(queue, { connection: this.#url });
-    }
+    for (const name of ["shop", "by-name", "models"])
+      await expectNoDamage(this.#queue(build, name), { connection: this.#url });
   }
 }
 

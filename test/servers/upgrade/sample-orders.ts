@@ -1,11 +1,11 @@
 /** Unfinished workflows with undos, races, output, deadlines and successors. New in 0.4.0. */
 
 import { expect } from "vitest";
-import type { Context, JobOf, Queue } from "../../../src/index.ts";
+import type { Context, JobOf } from "../../../src/index.ts";
 import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
-import { DECADES_MS, dataOf, KEPT, statesOf, UPGRADED, untilIdle, withoutStackTraces } from "./sample-workflows.ts";
+import { DECADES_MS, KEPT, statesOf, UPGRADED, untilIdle, withoutStackTraces } from "./sample-workflows.ts";
 
 /** Each job's name is also its `jobId`. These are the states in which the first build leaves them. */
 const LEFT = {
@@ -29,21 +29,15 @@ const REDEPLOYED = ["in dry run", "after dry run"];
 interface Deploy {
   readonly isBankDown?: boolean;
   readonly hasAddedStep?: boolean;
-  readonly onRun?: () => Promise<void>;
 }
 
 /** Starts a worker, and returns the steps and undos that it runs. */
-function startWorker({ api }: Build, connection: string, { isBankDown, hasAddedStep, onRun }: Deploy) {
+function startWorker({ api }: Build, connection: string, { isBankDown, hasAddedStep }: Deploy) {
   const ran: string[] = [];
   const handle = async ({ name, data }: JobOf<Record<string, unknown>>, context: Context) => {
     const { step } = context;
-    await onRun?.();
     if (data === UPGRADED) await step.version(1);
-    if (hasAddedStep === true && REDEPLOYED.includes(name)) {
-      const checks: unknown = await step.run("added", () => []);
-      // Rejecting the first placeholder makes the dry run take a second try.
-      if (name === "in dry run" && checks === undefined) throw new Error("no checks");
-    }
+    if (hasAddedStep === true && REDEPLOYED.includes(name)) await step.run("added", () => []);
     const charge = ({ key }: { key: string }) => {
       ran.push(`${name} charge`);
       return key;
@@ -94,11 +88,11 @@ export function writeOrders(build: Build, connection: string): Promise<void> {
     const queue = new build.api.Queue("orders", { connection });
     for (const name of NAMES.filter((one) => one !== "cart")) {
       const deadline = name === "deadline" ? { deadline: DECADES_MS / 2 } : {};
-      await queue.add(name, dataOf(build), { ...KEPT, ...deadline, jobId: name });
+      await queue.add(name, UPGRADED, { ...KEPT, ...deadline, jobId: name });
     }
     await queue.send("raced", "approve", 1);
     // The first cart completes with tea. Its successor takes the milk, and has the jam unread.
-    const add = { name: "cart", data: dataOf(build), opts: KEPT };
+    const add = { name: "cart", data: UPGRADED, opts: KEPT };
     for (const item of ["tea", "milk", "jam"]) await queue.send("cart", "item", item, { add, key: item });
     await queue.send("cart", "go", 1);
     const { worker, ran } = startWorker(build, connection, { isBankDown: true });
@@ -106,24 +100,11 @@ export function writeOrders(build: Build, connection: string): Promise<void> {
     await untilIdle(queue, ran, 13);
     await worker.close();
     for (const name of REDEPLOYED) expect(await queue.cancel(name, "changed my mind")).toBe("marked");
-    await (build.hasOneKindOfWorkflow ? queue.pause() : interruptDryRuns(build, connection, queue));
+    await queue.pause();
     await prolongOutput(build, connection);
     expect(await statesOf(queue, NAMES)).toEqual(LEFT);
     await queue.close();
   });
-}
-
-/** Gives each cancelled job one run of the changed handler, and leaves the queue paused. */
-async function interruptDryRuns(build: Build, connection: string, queue: Queue): Promise<void> {
-  let runs = 0;
-  const onRun = async () => {
-    if (++runs === REDEPLOYED.length) await queue.pause();
-    await expect.poll(() => queue.isPaused(), PATIENCE).toBe(true);
-  };
-  const { worker } = startWorker(build, connection, { hasAddedStep: true, onRun });
-  const progress = async () => ({ runs, ...(await queue.getJobCounts("pending", "active")) });
-  await expect.poll(progress, PATIENCE).toEqual({ runs: 2, pending: 2, active: 0 });
-  await worker.close();
 }
 
 /** Output expires after a year, and a fixture must last longer. */

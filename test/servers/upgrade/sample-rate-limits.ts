@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import type { Handler, Queue } from "../../../src/index.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
-import { dataOf, KEPT, statesOf, UPGRADED, withoutStackTraces } from "./sample-workflows.ts";
+import { KEPT, statesOf, UPGRADED, withoutStackTraces } from "./sample-workflows.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 const WAIT_MS = 100;
@@ -52,7 +52,7 @@ export function writeRateLimitedSteps(build: Build, connection: string): Promise
       if (left[jobId].length === 0) await queue.lane(jobId).pause();
       throw new build.api.RateLimitError(WAIT_MS);
     });
-    for (const jobId of JOB_IDS) await queue.add("notify", dataOf(build), { ...KEPT, jobId, lane: jobId });
+    for (const jobId of JOB_IDS) await queue.add("notify", UPGRADED, { ...KEPT, jobId, lane: jobId });
     const progress = async () => ({ calls: Object.values(left).flat(), states: await statesOf(queue, JOB_IDS) });
     await expect
       .poll(progress, PATIENCE)

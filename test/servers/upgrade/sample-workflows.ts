@@ -10,12 +10,10 @@ export const DECADES_MS = 50 * 365 * 86_400_000;
 export const KEPT = { removeOnComplete: false } as const;
 
 /**
- * The data of the jobs that a build since 0.13.0 adds. Their handlers follow the upgrade steps: they declare version 1,
- * so that 0.12.0 can finish them, and shield their clean-up. The jobs of earlier builds keep their code.
+ * The data of the jobs that a build adds. Their handlers declare version 1, and shield their clean-up. The jobs in the
+ * fixtures of releases before 0.13.0 have other data, and keep their code.
  */
 export const UPGRADED = "upgraded";
-
-export const dataOf = (build: Build): unknown => (build.hasOneKindOfWorkflow ? UPGRADED : 1);
 
 /** Each job's name is also its `jobId`. These are the states in which the first build leaves them. */
 const LEFT = {
@@ -120,7 +118,7 @@ export async function withoutStackTraces(write: () => Promise<void>): Promise<vo
 export function writeWorkflows(build: Build, connection: string): Promise<void> {
   return withoutStackTraces(async () => {
     const queue = new build.api.Queue("workflows", { connection });
-    for (const name of NAMES) await queue.add(name, dataOf(build), { ...KEPT, jobId: name });
+    for (const name of NAMES) await queue.add(name, UPGRADED, { ...KEPT, jobId: name });
     await queue.send("waiting", "taken", 1);
     await queue.send("waiting", "early", 3, { key: "once" });
     const { worker, ran } = startWorker(build, connection, true);

@@ -10,7 +10,7 @@ import { expectBlockingContinues, writeBlocking } from "./sample-blocking.ts";
 import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-data.ts";
 import { expectDefinitionsRun, expectRetryCounted, writeDefinitions } from "./sample-definitions.ts";
 import { expectFollowersRunInOrder, writeFollowers } from "./sample-followers.ts";
-import { expectLastOptionsHold, writeLastOptions } from "./sample-last-options.ts";
+import { expectLastOptionsHold } from "./sample-last-options.ts";
 import { expectLinesServed, expectRequeueIsNoFailure, writeLines } from "./sample-lines.ts";
 import { expectOrdersFinish, writeOrders } from "./sample-orders.ts";
 import { expectErrorsKeepMarks, expectLastOutcomes, writeOutcomes } from "./sample-outcomes.ts";
@@ -18,13 +18,14 @@ import { expectRateLimitedStepsRun, writeRateLimitedSteps } from "./sample-rate-
 import { expectRecordsUsable, expectStatistics, writeRecords } from "./sample-records.ts";
 import { expectRecoveryContinues, writeRecovery } from "./sample-recovery.ts";
 import { expectRepairsHold, writeRepairs } from "./sample-repairs.ts";
+import { expectSafeDefaultsHold, writeSafeDefaults } from "./sample-safe-defaults.ts";
 import { expectTenantsRun, writeTenants } from "./sample-tenants.ts";
 import { expectVersionsFinish, writeVersions } from "./sample-versions.ts";
 import { expectWorkflowsFinish, writeWorkflows } from "./sample-workflows.ts";
 
 /**
  * The data that later releases added to the sample. `expectUsable` must hold however old a fixture is, so checks of
- * keys that expire belong in `expectFresh`.
+ * keys that expire belong in `expectFresh`. One without `write` is only in the fixtures of its own release.
  */
 const ADDITIONS = [
   { since: "0.2.0", write: writeRecords, expectUsable: expectRecordsUsable, expectFresh: expectStatistics },
@@ -40,11 +41,13 @@ const ADDITIONS = [
   { since: "0.10.0", write: writeOutcomes, expectUsable: expectErrorsKeepMarks, expectFresh: expectLastOutcomes },
   { since: "0.11.0", write: writeRateLimitedSteps, expectUsable: expectRateLimitedStepsRun },
   { since: "0.12.0", write: writeFollowers, expectUsable: expectFollowersRunInOrder },
-  { since: "0.12.0", write: writeLastOptions, expectUsable: expectLastOptionsHold },
+  { since: "0.12.0", expectUsable: expectLastOptionsHold },
+  { since: "0.13.0", write: writeSafeDefaults, expectUsable: expectSafeDefaultsHold },
 ] as const;
 
 function additionsOf(release: Release) {
-  return ADDITIONS.filter(({ since }) => RELEASES.indexOf(since) <= RELEASES.indexOf(release));
+  const age = (since: Release) => RELEASES.indexOf(release) - RELEASES.indexOf(since);
+  return ADDITIONS.filter((addition) => ("write" in addition ? age(addition.since) >= 0 : addition.since === release));
 }
 
 /** Each function takes a writable copy of the fixtures and returns a connection. */
@@ -87,10 +90,11 @@ export async function expectExpiringKeys(build: Build, connection: string, relea
 }
 
 /** Writes all fixtures into the empty folder `target`. */
-export async function recordStores(build: Build, target: string, release: Release): Promise<void> {
+export async function recordStores(build: Build, target: string): Promise<void> {
+  const writers = ADDITIONS.filter((addition) => "write" in addition);
   const server = await startValkey({ args: ["--dir", target] });
   await writeSample(build, server.url);
-  for (const { write } of additionsOf(release)) await write(build, server.url);
+  for (const { write } of writers) await write(build, server.url);
   writeFileSync(join(target, "valkey-keys.txt"), await listKeys(build, server.url));
   await pipeline(build.api.exportQueues({ connection: server.url }), createWriteStream(join(target, "export.ndjson")));
   await server.command("SAVE");
@@ -98,7 +102,7 @@ export async function recordStores(build: Build, target: string, release: Releas
 
   const folder = join(target, "folder");
   await writeSample(build, `file:${folder}`, () => forceSnapshot(build, folder));
-  for (const { write } of additionsOf(release)) await write(build, `file:${folder}`);
+  for (const { write } of writers) await write(build, `file:${folder}`);
   writeFileSync(join(target, "folder-keys.txt"), await listKeys(build, `file:${folder}`));
   // Lock files name this machine.
   for (const name of readdirSync(folder)) if (name.startsWith("lock-")) rmSync(join(folder, name));

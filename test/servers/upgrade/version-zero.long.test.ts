@@ -286,13 +286,3 @@ describe.each([
     expect(cleanUp).not.toBe("failed");
   });
 });
-
-it("after a rollback, 0.12.0 blocks an order of this checkout until its handler declares version 1", async () => {
-  const first = await openShop(currentBuild());
-  for (const action of [deploy(caught({ top: pack })), pass("3h")]) await action(first);
-  const shop = await openShop(old, await first.exported());
-  const declared = caught({ top: (context, act) => context.step.version(1).then(() => pack(context, act)) });
-  for (const action of [deploy(caught({ top: pack })), approve, isBlocked("pack charge"), deploy(declared)])
-    await action(shop);
-  expect([(await shop.job()).state, shop.effects]).toEqual(["completed", ["pack", "charge", "ship"]]);
-});

@@ -15,7 +15,7 @@ import { expectWrittenDataOpens, hideHostName } from "./written-data.ts";
 /* oxlint-disable typescript/no-unsafe-member-access -- libraries load untyped */
 
 it(`opens data that ${LATEST_RELEASE} has just written, including keys that expire`, async () => {
-  await expectWrittenDataOpens(LATEST_RELEASE);
+  await expectWrittenDataOpens();
 });
 
 it.each(ENDINGS)(`takes over a %s folder of ${LATEST_RELEASE}, with its lock and its large values`, async (ending) => {
@@ -29,7 +29,7 @@ it(`takes over a folder in which ${LATEST_RELEASE} has replaced damaged values w
   hideHostName();
   const old = await releasedBuild(LATEST_RELEASE);
   const folder = await recordDamagedValues(old, join(old.folder, "recorded/large-values/damaged"));
-  await expectOnlyDamagedJobsFail(currentBuild(), `file:${folder}`);
+  await expectOnlyDamagedJobsFail(currentBuild(), `file:${folder}`, LATEST_RELEASE);
 });
 
 it(`keeps a new outbox row behind those that a relay of ${LATEST_RELEASE} has deferred at a backlog cap`, async () => {

@@ -4,8 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import type { Handler, Queue } from "../../../../src/index.ts";
-import { isNewData } from "../doctor.ts";
-import { type Build, currentBuild } from "../release.ts";
+import type { Build } from "../release.ts";
 import { closing, PATIENCE } from "../resources.ts";
 import { statesOf } from "../sample-workflows.ts";
 import { type Ending, HALVES, type Half, largeValue, valuesOf } from "./values.ts";
@@ -36,15 +35,9 @@ export async function expectValuesReadable(build: Build, connection: string, end
     interrupted: ending === "killed" ? "active" : "pending",
   });
   // Whether the killed worker's lease is overdue depends on the folder's age.
-  const findings = await findingsOf(reports);
+  const findings = (await reports.doctor()).findings;
   expect(findings.filter(({ code }) => ending === "closed" || code !== "lease-overdue")).toEqual([]);
   await reports.close();
-}
-
-/** The doctor of an older release also reports the fields that it does not know. */
-async function findingsOf(queue: Queue) {
-  const { findings } = await queue.doctor();
-  return queue instanceof currentBuild().api.Queue ? findings : findings.filter((finding) => !isNewData(finding));
 }
 
 /** Checks the values that stay the same when the jobs run, and returns the open queue `reports`. */
@@ -138,6 +131,6 @@ export async function expectFinished(build: Build, connection: string): Promise<
     largeValue("journal", "workflowPayload"),
     largeValue("journal", "interruptedStep"),
   ]);
-  for (const queue of [reports, uploads]) expect(await findingsOf(queue)).toEqual([]);
+  for (const queue of [reports, uploads]) expect((await queue.doctor()).findings).toEqual([]);
   await Promise.all([reports.close(), uploads.close()]);
 }

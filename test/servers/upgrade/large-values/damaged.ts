@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import type { Handler } from "../../../../src/index.ts";
-import type { Build } from "../release.ts";
+import { type Build, RELEASES, type Release } from "../release.ts";
 import { closing, PATIENCE, tempFolder } from "../resources.ts";
 import { statesOf, untilIdle } from "../sample-workflows.ts";
 import { forceSnapshot } from "../stores.ts";
@@ -76,16 +76,27 @@ export async function recordDamagedValues(build: Build, target: string): Promise
 }
 
 /** Checks that no handler gets the marker, that no step runs again, and that the intact job has all of its values. */
-export async function expectOnlyDamagedJobsFail(build: Build, connection: string): Promise<void> {
+export async function expectOnlyDamagedJobsFail(build: Build, connection: string, release: Release): Promise<void> {
   const queue = closing(new build.api.Queue("scans", { connection, logger }));
   const { worker, ran } = startWorker(build, connection);
   for (const jobId of JOB_IDS) expect(await queue.send(jobId, "finish", null)).toBe("sent");
+  // A workflow that has started with the default `ifExhausted` of 0.13.0 or later waits for its data to be replaced.
+  const isBlocking = RELEASES.indexOf(release) >= RELEASES.indexOf("0.13.0");
   await expect
-    .poll(() => statesOf(queue, JOB_IDS), PATIENCE)
-    .toEqual({ payload: "dead", step: "dead", message: "dead", intact: "completed" });
+    .poll(async () => ({ ...(await statesOf(queue, JOB_IDS)), blocked: await queue.getBlockedCount() }), PATIENCE)
+    .toEqual({
+      payload: isBlocking ? "scheduled" : "dead",
+      step: "dead",
+      message: "dead",
+      intact: "completed",
+      blocked: isBlocking ? 1 : 0,
+    });
   await worker.close();
   expect(ran).toEqual([]);
-  for (const jobId of DAMAGED) await expect(queue.result(jobId)).rejects.toThrow("damaged on the folder's disk");
+  for (const jobId of DAMAGED) {
+    const read = isBlocking && jobId === "payload" ? queue.getJob(jobId) : queue.result(jobId);
+    await expect(read).rejects.toThrow("damaged on the folder's disk");
+  }
   expect(await queue.result("intact")).toEqual([valueOf("intact data"), ...pagesOf("intact"), valueOf("intact note")]);
 }
 

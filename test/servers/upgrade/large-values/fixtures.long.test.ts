@@ -71,12 +71,12 @@ describe.each(RELEASES.slice(RELEASES.indexOf("0.11.0")))("the folder of %s with
   const fixture = join(fixturesOf(release), "large-values/damaged");
 
   it("fails only the jobs that have lost a value", async () => {
-    await expectOnlyDamagedJobsFail(build, `file:${tempFolder(fixture)}`);
+    await expectOnlyDamagedJobsFail(build, `file:${tempFolder(fixture)}`, release);
   });
 
   it("does so after a new snapshot too", async () => {
     const folder = tempFolder(fixture);
     await forceSnapshot(build, folder);
-    await expectOnlyDamagedJobsFail(build, `file:${folder}`);
+    await expectOnlyDamagedJobsFail(build, `file:${folder}`, release);
   });
 });

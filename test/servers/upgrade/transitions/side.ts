@@ -71,16 +71,11 @@ function tracing(server: Server, trace: string[][]): Server {
     trace.push(["HINCRBY", key]);
     return server.increment(key, field, amount);
   };
-  // Only the released transitions call it.
-  const rename = (from: string, to: string): unknown => {
-    trace.push(["RENAME", from, to]);
-    return (server as Server & { rename: typeof rename }).rename(from, to);
-  };
   const discard: Server["discard"] = (key, member) => {
     trace.push(["ZREM", key]);
     server.discard(key, member);
   };
-  const traced = { call: call as Server["call"], increment, rename, discard };
+  const traced = { call: call as Server["call"], increment, discard };
   return { ...server, ...traced };
 }
 
