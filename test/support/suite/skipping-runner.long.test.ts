@@ -10,7 +10,7 @@ import { tempFolder } from "../temp-folder.ts";
 
 const IMPORTS = `
   import { execFileSync } from "node:child_process";
-  import { findServer } from "./tools/server/find-server.mjs";
+  import { findServer } from "./tools/server/find-server.ts";
 `;
 
 const TESTS = `
