@@ -1,10 +1,10 @@
 /** The process that runs one row with one library. The suite starts it with `startRemote`. */
 
 import { processorUs } from "../meter.mjs";
-import { ask, infoOf } from "../wire.mjs";
+import { ask, infoOf } from "../wire.ts";
 import { openCli } from "./caller/cli.mjs";
 import { openPython } from "./caller/python.mjs";
-import { ROWS } from "./rows.mjs";
+import { ROWS } from "./rows.ts";
 import { Scene } from "./scene.mjs";
 
 /** Many rows provoke failures, which EchoMQ would log and BullMQ would not. */
@@ -37,7 +37,7 @@ async function openLibrary(isBullmq, url) {
     const connection = new Redis(url.replace("valkey:", "redis:"), { maxRetriesPerRequest: null });
     return { library, options: { connection } };
   }
-  const library = await import("../../dist/entry/index.js");
+  const library = await import("../../dist/esm/index.js");
   await new library.Queue("keeps-the-connection", { connection: url }).waitUntilReady();
   return { library, options: { connection: url, logger: SILENT } };
 }

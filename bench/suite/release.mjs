@@ -6,11 +6,11 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { buildRelease, COMMITS } from "../../scripts/release/build-release.mjs";
+import { buildRelease, COMMITS } from "../../tools/release/build-release.mjs";
 import { startBenchServer } from "../bench-server.mjs";
-import { conditionsOf, shown, spread } from "../report.mjs";
+import { conditionsOf, shown, spread } from "../report.ts";
 import { ROWS } from "../rows.mjs";
-import { selectRows } from "../runner/options.mjs";
+import { selectRows } from "../runner/options.ts";
 import { runCell } from "../runner/run-cell.mjs";
 import { describeRun } from "../runner/run-rows.mjs";
 import { takeTurns } from "../runner/take-turns.mjs";

@@ -1,8 +1,4 @@
-/**
- * Shows progress as a redrawn line on a terminal, otherwise as at most one plain line per second.
- *
- * Events such as retries print immediately on their own line, above the bar.
- */
+/** Shows progress as a redrawn line on a terminal, otherwise as at most one plain line per second. */
 
 import { type Host, paint } from "../host.ts";
 
@@ -28,22 +24,15 @@ export class ProgressDisplay {
   readonly #stop: () => void;
   #lastLine = "";
 
-  /** Starts immediately and calls `progress` on each redraw. Stop it with {@link ProgressDisplay.end}. */
+  /** Starts immediately and calls `progress` on each redraw. Dispose of it to stop it. */
   constructor(host: Host, progress: () => Progress) {
     this.#host = host;
     this.#progress = progress;
     this.#stop = host.every(host.out.isTerminal ? BAR_REDRAW_MS : LINE_MS, () => this.#draw());
   }
 
-  /** Prints a message on its own line. */
-  note(text: string): void {
-    const { out } = this.#host;
-    out.write(out.isTerminal ? `${CLEAR_LINE}${text}\n` : `${text}\n`);
-    if (out.isTerminal) this.#draw();
-  }
-
   /** Draws the final state and stops. Idempotent. */
-  end(): void {
+  [Symbol.dispose](): void {
     this.#stop();
     const { out } = this.#host;
     if (out.isTerminal) out.write(CLEAR_LINE);

@@ -11,7 +11,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { withCause } from "../job/error-line.ts";
 import type { TimeoutCause } from "../job/result-value.ts";
-import { readCalledJobs } from "../steps/operator/current-steps.ts";
+import { readCalledJobs } from "../steps/reading.ts";
 import { timeText } from "./activity-text.ts";
 import { type JobSummary, readCandidate } from "./job-summary.ts";
 import { withWait } from "./scheduled-waits.ts";
@@ -95,10 +95,8 @@ export class UnfinishedJobs {
   }
 
   #readStatus(queue: string): Promise<QueueStatus> {
-    const reading =
-      this.#statusReads.get(queue) ?? readStatus(this.#engine, queue).finally(() => this.#statusReads.delete(queue));
-    this.#statusReads.set(queue, reading);
-    return reading;
+    const read = () => readStatus(this.#engine, queue).finally(() => this.#statusReads.delete(queue));
+    return this.#statusReads.getOrInsertComputed(queue, read);
   }
 }
 

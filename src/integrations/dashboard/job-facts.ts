@@ -4,9 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { JobPlace } from "../../features/command/job-place.ts";
 import { readMarks } from "../../features/job/job-marks.ts";
 import { mayComplete } from "../../features/recovery/complete-by-hand.ts";
-import { byStart, needsUndo, owesUndo, type StepJournal } from "../../features/steps/journal/journal.ts";
-import { FIELD } from "../../features/steps/journal/journal-fields.ts";
-import { StepCommands } from "../../features/steps/journal/step-commands.ts";
+import { byStart, FIELD, needsUndo, owesUndo, StepCommands, type StepJournal } from "../../features/steps/reading.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { type Describe, digest, type Facts } from "./facts.ts";
 import { namePattern } from "./short-names.ts";
@@ -66,7 +64,7 @@ export async function readJobFacts(engine: Engine, job: JobPlace) {
 /** `wait:NAME` for each name of a message, and `step:NAME` for each step that can be completed by hand. */
 export function stepFacts(journal: StepJournal): Facts {
   const parts = new Map<string, unknown[]>();
-  const note = (name: string, ...values: unknown[]) => parts.get(name)?.push(values) ?? parts.set(name, [values]);
+  const note = (name: string, ...values: unknown[]) => parts.getOrInsert(name, []).push(values);
   for (const [name, entry] of [...journal.entries].sort(([, a], [, b]) => byStart(a, b))) {
     if (entry.state === "waiting" && entry.kind === "wait")
       for (const awaited of entry.for ?? []) note(`wait:${awaited}`, name, entry.startedAt);

@@ -2,10 +2,14 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type JobPlace, readFields } from "../../features/command/job-place.ts";
-import { byStart } from "../../features/steps/journal/journal.ts";
-import { FIELD } from "../../features/steps/journal/journal-fields.ts";
-import { readOutline, withOutlineReader } from "../../features/steps/journal/journal-reader.ts";
-import { StepCommands, type StoredJournal } from "../../features/steps/journal/step-commands.ts";
+import {
+  byStart,
+  FIELD,
+  readOutline,
+  StepCommands,
+  type StoredJournal,
+  withOutlineReader,
+} from "../../features/steps/reading.ts";
 import { digest } from "./facts.ts";
 
 /** The cache keeps the steps of this many jobs, up to {@link BYTES_MAX} in total. */
@@ -73,9 +77,8 @@ export class OutlineCache {
 
   #readOnce(job: JobPlace, key: string): Promise<Outline> {
     const start = () => readOutline(new StepCommands(this.#engine, job), "headers").then(inStartOrder);
-    const read = this.#reads.get(key) ?? withOutlineReader(undefined, start).finally(() => this.#reads.delete(key));
-    this.#reads.set(key, read);
-    return read;
+    const read = () => withOutlineReader(undefined, start).finally(() => this.#reads.delete(key));
+    return this.#reads.getOrInsertComputed(key, read);
   }
 
   #trim(): void {

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { packedOf } from "../../../scripts/release/npm-pack.mjs";
+import { packedOf } from "../../../tools/release/npm-pack.mjs";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder, uniqueFolder } from "../../support/temp-folder.ts";
 import { readJson, readText, root } from "../tidy/repository.ts";
@@ -63,7 +63,7 @@ async function expectFolderToWork(runtime: string, ...flags: string[]): Promise<
 
 describe("npm", () => {
   it.for(["app.mjs", "app.cjs"])("runs %s", async (file) => {
-    expect(await bare.json(node, "--no-experimental-require-module", file)).toEqual(RESULTS);
+    expect(await bare.json(node, file)).toEqual(RESULTS);
   });
 
   it("loads the optional peers only if they are installed", async () => {

@@ -1,5 +1,5 @@
 /**
- * The builds that upgrade tests compare: this checkout, and each release built from git history.
+ * The builds that upgrade tests compare: this checkout, and releases built from git history.
  *
  * Node loads each through the entry points of its own package.json, as an application does.
  */
@@ -9,10 +9,10 @@ import { copyFileSync, existsSync, readFileSync, renameSync, writeFileSync } fro
 import { createRequire } from "node:module";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { buildRelease, COMMITS } from "../../../scripts/release/build-release.mjs";
 import type * as Api from "../../../src/index.ts";
 import type * as Codec from "../../../src/integrations/codec/index.ts";
 import type * as Testing from "../../../src/integrations/testing/index.ts";
+import { buildRelease, COMMITS } from "../../../tools/release/build-release.mjs";
 import { MODULE_PATH, TARGET_FOLDER } from "../../../tools/rust/module-path.mjs";
 import { root } from "../../project/tidy/repository.ts";
 
@@ -22,8 +22,6 @@ export const RELEASES = Object.keys(COMMITS) as Release[];
 
 /** The only release whose running processes can share a queue with this checkout. */
 export const LATEST_RELEASE = RELEASES.at(-1)!;
-
-export const OLDER_RELEASES = RELEASES.filter((release) => release !== LATEST_RELEASE);
 
 /** Building a release includes installing its dependencies. */
 export const BUILD_MS_MAX = 600_000;
@@ -37,8 +35,6 @@ export const run = promisify(execFile);
 
 export interface Build {
   readonly folder: string;
-  /** Whether every workflow has a version, and blocks by default. That holds since 0.13.0. */
-  readonly hasOneKindOfWorkflow: boolean;
   /** Path of the `echomq` command. */
   readonly cli: string;
   readonly load: NodeJS.Require;
@@ -75,10 +71,9 @@ export async function releasedModule(release: Release): Promise<string> {
 
 function buildIn(folder: string): Build {
   const load = createRequire(join(folder, "package.json"));
-  const { bin, version } = load("echomq/package.json") as { bin: { echomq: string }; version: string };
+  const { bin } = load("echomq/package.json") as { bin: { echomq: string } };
   return {
     folder,
-    hasOneKindOfWorkflow: version.localeCompare("0.13", "en", { numeric: true }) >= 0,
     cli: join(folder, bin.echomq),
     load,
     api: load("echomq") as typeof Api,
