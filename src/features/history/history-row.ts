@@ -79,8 +79,8 @@ export async function rowOf(job: PastJob, ports: Ports, { isPlain = false } = {}
 /** Reverses {@link rowOf}, for a row as the database returns it. */
 export function pastJobOf({ id, sequence, ending, data, result, record }: Record<string, unknown>): PastJob {
   const keys = JSON.parse(String(record)) as Record<string, { type: RecordType; items: (Value | Value[])[] }>;
-  const { job, ...others } = keys;
-  const fields = new Map((job?.items as [Value, Value][]).map(([name, value]) => [bytesIn(name), bytesIn(value)]));
+  const { job = { items: [] }, ...others } = keys;
+  const fields = new Map((job.items as [Value, Value][]).map(([name, value]) => [bytesIn(name), bytesIn(value)]));
   if (typeof data === "string") fields.set("payload", bytesOf(data));
   if (typeof result === "string") fields.set("result", bytesOf(result));
   const sideKeys = Object.entries(others).map(([suffix, { type, items }]) => {

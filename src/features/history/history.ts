@@ -39,5 +39,5 @@ export function closingHistory(lease: EngineLease, history: History | undefined)
 /** Replaces the option `history`. Options that are no object stay as they are, for the class to refuse. */
 export function withOpened<Options>(options: Options, history: History | undefined): Omit<Options, "history"> {
   const isObject = typeof options === "object" && options !== null && !Array.isArray(options);
-  return (isObject ? { ...options, history } : options) as never;
+  return isObject ? { ...options, history } : options;
 }

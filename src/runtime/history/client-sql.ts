@@ -15,8 +15,8 @@ export interface Database {
   open(): Driver;
 }
 
-/** A reader waits for a read, but only the server's backlog for a write. */
-const TIMEOUT_MS = { read: 4000, write: 30_000, purge: 30_000 };
+/** A reader waits for a read, but only the server's backlog for a write. A purge copies the whole file. */
+const TIMEOUT_MS = { read: 4000, write: 30_000, purge: 3_600_000 };
 
 const shared = new Map<unknown, { readonly driver: Driver; readonly users: Set<ClientSql> }>();
 

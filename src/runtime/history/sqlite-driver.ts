@@ -1,4 +1,6 @@
-/** Runs transactions on SQLite: a file in a thread of its own, so that neither a lock nor a disk blocks the event loop. */
+/**
+ * Runs transactions on SQLite: a file in a thread of its own, so that neither a lock nor a disk blocks the event loop.
+ */
 
 import type { Worker } from "node:worker_threads";
 import { sleep } from "../../core/support/sleep.ts";
@@ -36,6 +38,11 @@ export class SqliteFile implements Driver {
   }
 
   async run(transaction: Transaction, { signal, clock }: Call): Promise<Results> {
+    if (transaction.mode === "purge") {
+      // It rewrites the whole file, and reads must not queue behind that.
+      const own = new SqliteFile(this.#path);
+      return resultsOf(await own.#send(transaction).finally(() => own.close()), this.#path);
+    }
     for (let tries = 1; ; tries++) {
       const reply = await this.#send(transaction);
       if ("results" in reply || reply.fault !== "locked" || tries === LOCK_TRIES) return resultsOf(reply, this.#path);
@@ -50,7 +57,8 @@ export class SqliteFile implements Driver {
   }
 
   #send(transaction: Transaction): Promise<SqliteReply> {
-    const thread = (this.#thread ??= this.#start());
+    this.#thread ??= this.#start();
+    const thread = this.#thread;
     const id = ++this.#lastId;
     thread.ref();
     thread.postMessage({ id, transaction }, []);
@@ -65,7 +73,9 @@ export class SqliteFile implements Driver {
       this.#waiting.delete(id);
       if (this.#waiting.size === 0) thread.unref();
     });
-    thread.on("error", (error) => (message = causeText(error)));
+    thread.on("error", (error) => {
+      message = causeText(error);
+    });
     thread.on("exit", () => {
       this.#thread = undefined;
       for (const resolve of this.#waiting.values()) resolve({ message, fault: undefined });

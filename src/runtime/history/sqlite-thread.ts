@@ -11,26 +11,30 @@ import { replyOf, transact } from "./sqlite-transaction.ts";
 
 /** How long it waits for a lock. Reads queue behind that wait, so the driver does any longer one. */
 const LOCK_MS = 25;
+const PURGE_LOCK_MS = 3000;
 
 /** The server drops a job once its row is committed, so a commit must survive a power cut. */
 const FOR_WRITING = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON";
 
 function run(path: string, transaction: Transaction): Results {
-  const isRead = transaction.mode === "read";
+  const { mode } = transaction;
+  const timeout = mode === "purge" ? PURGE_LOCK_MS : LOCK_MS;
   // A reader creates no file. It finds an empty database instead.
-  using database = new DatabaseSync(isRead && !existsSync(path) ? ":memory:" : path, { timeout: LOCK_MS });
-  if (isRead) return transact(database, transaction);
+  using database = new DatabaseSync(mode === "read" && !existsSync(path) ? ":memory:" : path, { timeout });
+  if (mode === "read") return transact(database, transaction);
   database.exec(FOR_WRITING);
-  if (transaction.mode === "purge") return purge(database);
+  if (mode === "purge") return purge(database);
   const results = transact(database, transaction);
   // Closing would do this too, but under a lock that fails other programs' reads.
   database.exec("PRAGMA wal_checkpoint(PASSIVE)");
   return results;
 }
 
+/** `secure_delete` misses the copies that an entry has left behind when it moved between pages. */
 function purge(database: DatabaseSync): Results {
+  database.exec("VACUUM");
   if (database.prepare("PRAGMA wal_checkpoint(TRUNCATE)").get()?.["busy"] === 0) return [];
-  throw Object.assign(new Error("another program is using the file"), { errcode: 5 });
+  throw new Error("another program is reading the file");
 }
 
 parentPort?.on("message", ({ id, transaction }: { id: number; transaction: Transaction }) => {
