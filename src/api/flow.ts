@@ -7,21 +7,24 @@ import {
   FLOW_RELAY_SERVICE,
   type FlowRelayOptions as FlowRelayCoreOptions,
 } from "../features/flow/relay/flow-relay.ts";
-import { type QueueSource, queueNamesOf } from "../features/job/definition.ts";
+import { closingHistory, withOpened } from "../features/history/history.ts";
+import { definitionOf, type QueueSource, queueNamesOf } from "../features/job/definition.ts";
 import {
   FlowProducerCore,
   type FlowProducerOptions as FlowProducerCoreOptions,
 } from "../features/queue/flow-producer.ts";
 import type { Durable } from "../runtime/connection/connection-input.ts";
+import { openHistory } from "../runtime/history/open-history.ts";
 import { publishFlow } from "../runtime/telemetry/node-diagnostics.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
+import type { ReadingHistory } from "./reading-history.ts";
 
 /**
  * Options of {@link FlowProducer}.
  * @interface
  */
-export type FlowProducerOptions = FlowProducerCoreOptions & Connected & Durable;
+export type FlowProducerOptions = Omit<FlowProducerCoreOptions, "history"> & ReadingHistory & Connected & Durable;
 
 /**
  * Options of {@link FlowRelay}.
@@ -44,7 +47,12 @@ export class FlowProducer<Queues = AnyQueues> extends FlowProducerCore<Queues> {
   /** @throws EchoMQError `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`. */
   constructor(options: FlowProducerOptions = {}) {
     const { lease, keep } = constructorLease(options, options?.durability);
-    super(lease, options);
+    const definitions = Array.isArray(options?.queues) ? options.queues.map(definitionOf) : [];
+    const definition = definitions.find((each) => each?.history !== undefined);
+    const opened = openHistory(options?.history, { engine: lease.engine, definition });
+    // Its other queues may have no history, so the server must say which of them do.
+    const history = opened && { ...opened, isDeclared: false };
+    super(closingHistory(lease, history), withOpened(options, history));
     keep();
   }
 

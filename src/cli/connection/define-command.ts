@@ -2,6 +2,7 @@
 
 import { Command } from "commander";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import { historyOption } from "../argument/history-option.ts";
 import type { CommandMaker } from "../command-context.ts";
 import { definitionsOption } from "../input/definition-module.ts";
 import type { JobCall, QueueCall, ServerCall, ServerCommandSpec, ServerOptions } from "./server-command.ts";
@@ -28,6 +29,7 @@ export function defineServerCommand<Options extends ServerOptions = ServerOption
       .option("--json", "print only JSON")
       .addHelpText("after", `\nExample:\n  echomq ${spec.example} --url valkey://localhost:6379`);
     if (spec.decrypts === true) command.addOption(definitionsOption());
+    if (spec.usesHistory === true) command.addOption(historyOption());
     withTlsFlags(command);
     spec.declare?.(command);
     return command.action(() =>

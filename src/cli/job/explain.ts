@@ -8,6 +8,7 @@ import { withQueue, writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
 import { printable } from "../terminal/printable.ts";
+import { warnIfUnsearched } from "./read-report.ts";
 
 export const explainCommand = defineJobCommand({
   name: "explain",
@@ -19,10 +20,12 @@ export const explainCommand = defineJobCommand({
   example: "explain mail JOB0Nb1VTbfnu4",
   isReadonly: true,
   decrypts: true,
+  usesHistory: true,
   async run(call) {
     const { host, options, queue, id } = call;
     const [explanation, paused] = await withQueue(call, async (core, engine) => {
       const found = await core.explain(id);
+      if (found.state === "absent") await warnIfUnsearched(call, { engine, queue });
       return [found, await readPausedChildren(engine, { id: found.id, queueName: queue }, found.reasons)] as const;
     });
     if (options.json === true) {

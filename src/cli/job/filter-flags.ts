@@ -25,6 +25,7 @@ export function withFilterFlags(command: Command): Command {
     .option("--tag <tag>", "exact tag", once(String))
     .option("--name <name>", "exact job name", once(String))
     .option("--lane <name>", "exact lane name", once(String))
+    .option("--scheduler <id>", "only jobs that this scheduler has created", once(String))
     .option("--error <text>", "text in the last error, ignoring case", once(givenText("the text to find")))
     .option("--payload <text>", "text in the stored payload, ignoring case", once(givenText("the text to find")))
     .option("--blocked", "only workflows that keep failing or do not match the code; --promote resumes them")

@@ -8,9 +8,10 @@ import {
   FLOW_JOBS_MAX,
 } from "../../core/support/defaults.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
-import { findLatestRun } from "../../features/command/history-lookup.ts";
 import { readEach } from "../../features/command/job-place.ts";
-import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/read/flow-tree.ts";
+import { type FlowTree, readFlow } from "../../features/flow/read/flow-tree.ts";
+import { withPastJobs } from "../../features/history/history-view.ts";
+import { findReportedRun } from "../../features/history/job-reads.ts";
 import { errorLine } from "../../features/job/error-line.ts";
 import { lossOf } from "../../features/payload/lost-parts.ts";
 import { QueueCore } from "../../features/queue/queue.ts";
@@ -21,6 +22,7 @@ import { assertPresent, type ServerOptions, withEngine, writeOutput } from "../c
 import { cutAfter, printable } from "../terminal/printable.ts";
 import { withActivity } from "./job-activity.ts";
 import { reportNotStored } from "./outcome.ts";
+import { warnIfUnsearched } from "./read-report.ts";
 
 interface FlowOptions extends ServerOptions {
   readonly depth: number;
@@ -36,6 +38,7 @@ export const flowCommand = defineJobCommand<FlowOptions>({
   example: "flow reports JOB0Nb1VTbfnu4",
   isReadonly: true,
   decrypts: true,
+  usesHistory: true,
   declare: (command) =>
     command
       .option("--depth <n>", "levels to draw", wholeNumber({ min: 1, max: FLOW_DEPTH_MAX }), FLOW_DEPTH_DEFAULT)
@@ -51,15 +54,18 @@ export const flowCommand = defineJobCommand<FlowOptions>({
       await assertPresent(call, engine);
       await using cleanUp = new AsyncDisposableStack();
       const cores = new Map<string, QueueCore>();
-      const queueOf = (name: string): FlowReader => {
+      const queueOf = (name: string) => {
         const source = definitions?.find((each) => each.name === name) ?? name;
         const core = cores.getOrInsertComputed(name, () => cleanUp.use(new QueueCore(source, borrowed(engine))));
-        return { core, codec: core[CONTEXT].codec };
+        return core[CONTEXT];
       };
-      const root = await findLatestRun(engine, queue, id);
-      const request = { id: root, queueName: queue, depth: options.depth, maxChildren: options.children };
-      const read = await readFlow({ engine, queueOf }, request);
-      return read && (await described(engine, read));
+      const findRoot = () => findReportedRun({ engine, queue }, id);
+      const request = { id, queueName: queue, depth: options.depth, maxChildren: options.children };
+      return await withPastJobs(engine, async (view) => {
+        const read = await readFlow({ engine: view, queueOf, findRoot }, request);
+        if (read === undefined) await warnIfUnsearched(call, { engine, queue });
+        return read && (await described(view, read));
+      });
     });
     if (tree === undefined) return reportNotStored(call, { id, queueName: queue, state: "absent" });
     writeOutput(call, report(tree), `${drawn(tree, host.out.columns).join("\n")}\n`);

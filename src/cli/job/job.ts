@@ -2,14 +2,17 @@
  * `echomq job`: shows a job's details.
  */
 
-import { findLatestRun } from "../../features/command/history-lookup.ts";
+import { Jobs } from "../../features/command/job-commands.ts";
+import { readStoredJob } from "../../features/job/job.ts";
+import { CONTEXT } from "../../features/queue/queue-context.ts";
 import { defineJobCommand } from "../connection/define-command.ts";
-import { type ServerOptions, withQueue, writeJson } from "../connection/server-command.ts";
+import { type ServerOptions, writeJson } from "../connection/server-command.ts";
 import { paint } from "../host.ts";
 import { shellWord } from "../terminal/printable.ts";
 import { withActivity } from "./job-activity.ts";
 import { jobPage, jobReport } from "./job-report.ts";
 import { reportNotStored } from "./outcome.ts";
+import { readReport } from "./read-report.ts";
 
 export const jobCommand = defineJobCommand<ServerOptions & { full?: boolean }>({
   name: "job",
@@ -18,15 +21,17 @@ export const jobCommand = defineJobCommand<ServerOptions & { full?: boolean }>({
   example: "job mail JOB0Nb1VTbfnu4",
   isReadonly: true,
   decrypts: true,
+  usesHistory: true,
   declare: (command) => command.option("--full", "do not truncate long values"),
   async run(call) {
     const { host, options, queue, id } = call;
-    const report = await withQueue(call, async (core, engine) => {
-      // Also read the raw hash, for fields that the library does not expose.
-      const job = await core.getJob(await findLatestRun(engine, queue, id));
+    const report = await readReport(call, async ({ core, view, id: own }) => {
+      const job = await readStoredJob(core[CONTEXT], view, own);
       if (job === undefined) return undefined;
-      const [row, state] = await Promise.all([core.jobs.getRow(queue, job.id), core.getState(job.id)]);
-      return (await withActivity(engine, queue, [jobReport(job, state, row)]))[0];
+      // Also read the raw hash, for fields that the library does not expose.
+      const jobs = new Jobs(view);
+      const [row, state] = await Promise.all([jobs.getRow(queue, own), jobs.getState(queue, own)]);
+      return (await withActivity(view, queue, [jobReport(job, state, row)]))[0];
     });
     if (report === undefined) return reportNotStored(call, { queue, id, state: "absent" });
     if (options.json === true) return writeJson(host, { queue, ...report });

@@ -3,8 +3,9 @@
  */
 
 import { RESULT_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
-import { findLatestRun } from "../../features/command/history-lookup.ts";
+import { findReportedRun } from "../../features/history/job-reads.ts";
 import { lossOf } from "../../features/payload/lost-parts.ts";
+import { CONTEXT } from "../../features/queue/queue-context.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { durationFlag } from "../argument/duration-option.ts";
 import { CliError } from "../cli-error.ts";
@@ -13,6 +14,7 @@ import { type JobCall, type ServerOptions, withAccess, withQueue, writeJson } fr
 import { EXIT } from "../exit-codes.ts";
 import { type Host, paint } from "../host.ts";
 import { printable } from "../terminal/printable.ts";
+import { warnIfUnsearched } from "./read-report.ts";
 
 /** The reported outcome of a job. */
 export type ResultReport =
@@ -29,6 +31,7 @@ export const resultCommand = defineJobCommand<ServerOptions & { wait?: true; tim
   example: "result mail JOB0Nb1VTbfnu4 --wait --timeout 5m",
   isReadonly: false,
   decrypts: true,
+  usesHistory: true,
   declare: (command) =>
     command
       .option("--wait", "wait for the job to finish")
@@ -42,10 +45,12 @@ export const resultCommand = defineJobCommand<ServerOptions & { wait?: true; tim
     const role = options.wait === true ? "waiting" : "reader";
     const report = await withQueue(withAccess(call, { role }), async (core, engine) => {
       // A job that is removed during the wait must not get the result of an earlier run.
-      const isStored = (await core.getState(id)) !== "absent";
+      const isStored = (await core.jobs.getState(queue, await core[CONTEXT].idOf(id))) !== "absent";
       const current = await resultReport(core.result(id, { timeout: timeoutMs }));
       if (isStored || current.outcome !== "gone") return current;
-      return await resultReport(core.result(await findLatestRun(engine, queue, id), { timeout: 0 }));
+      const latest = await resultReport(core.result(await findReportedRun({ engine, queue }, id), { timeout: 0 }));
+      if (latest.outcome === "gone") await warnIfUnsearched(call, { engine, queue });
+      return latest;
     });
     printResult(call, report);
   },

@@ -8,6 +8,7 @@ import { endStreams } from "../../runtime/platform/open-streams.ts";
 import { ServerDrain } from "../../runtime/platform/server-drain.ts";
 import { withListenOptions } from "../argument/address-option.ts";
 import { encodingOption } from "../argument/encoding-option.ts";
+import { historyUrl } from "../argument/history-option.ts";
 import { givenText } from "../argument/non-empty-text.ts";
 import { flushSpans, type TraceFlag, traceOption, tracingOf } from "../argument/trace-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -41,6 +42,7 @@ export const httpCommand = defineServerCommand<Options>({
   example: "http --queue mail",
   storesJobs: true,
   isReadonly: false,
+  usesHistory: true,
   role: "application",
   declare: (command) =>
     withListenOptions(
@@ -79,7 +81,7 @@ async function run(call: ServerCall<Options>): Promise<void> {
   // Together, because each may wait out an outage.
   cleanUp.defer(async () => void (await Promise.all(queues.map((queue) => queue.close()))));
   for (const source of new Set(served))
-    queues.push(new Queue(source, { connection: engine, logger, ...tracingOf(options) }));
+    queues.push(new Queue(source, { connection: engine, history: historyUrl(call), logger, ...tracingOf(options) }));
   const api = createHttpApi({ queues, token, bodyLimit: options.bodyLimit, logger });
   await firstContactOrWarn(engine, logger);
   const { server, url } = await listenHttp(api.node, options);

@@ -8,6 +8,8 @@ import { Argument, InvalidArgumentError, Option } from "commander";
 import { CONCURRENCY_DEFAULT, CONCURRENCY_MAX, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { durationText } from "../../core/support/duration-text.ts";
 import { isWarningCode, WARNING_CODES, type WarningCode } from "../../core/support/mistake-log.ts";
+import { definitionFor } from "../../features/job/definition.ts";
+import { workerHistory } from "../../runtime/history/open-history.ts";
 import { SandboxHost } from "../../runtime/sandbox/sandbox-host.ts";
 import { SANDBOX_MODES, type SandboxMode } from "../../runtime/sandbox/sandbox-options.ts";
 import type { PrometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
@@ -70,6 +72,7 @@ export const workCommand = defineQueueCommand<WorkOptions>({
   example: "work mail ./send.mjs --concurrency 20 --health 8080",
   storesJobs: true,
   isReadonly: false,
+  usesHistory: true,
   role: "application",
   declare: (command) =>
     command
@@ -137,6 +140,8 @@ async function work(call: QueueCall<WorkOptions>, module: string): Promise<void>
   cleanUp.defer(() => health?.close());
   const engine = openCallEngine({ ...call, logger });
   cleanUp.defer(() => engine.close());
+  const history = workerHistory(options.history, { engine, definition: definitionFor(source, handler), env: host.env });
+  cleanUp.defer(() => history?.close());
   if (health !== undefined) metrics = queueMetrics(engine, queue);
   const { concurrency, silenceWarnings = [] } = options;
   run = new WorkRun({
@@ -144,7 +149,7 @@ async function work(call: QueueCall<WorkOptions>, module: string): Promise<void>
     handler,
     engine,
     host,
-    worker: { queues: definitions ?? [], concurrency, logger, silenceWarnings, ...tracingOf(options) },
+    worker: { queues: definitions ?? [], concurrency, history, logger, silenceWarnings, ...tracingOf(options) },
     closeMs: options.timeout,
     onNote: isJson
       ? undefined

@@ -8,13 +8,13 @@ import type { ResultReply } from "./reply/job/result.generated.ts";
 
 /**
  * A job's outcome. `too-large`: completed, but its result exceeded 1 MiB and was not kept. `absent`: neither the job
- * nor an outcome exists.
+ * nor an outcome exists; `wasAwaited` if that job existed when a wait for it began.
  */
 export type Outcome =
   | { readonly kind: "completed"; readonly result: Bytes | undefined }
   | { readonly kind: "too-large" }
   | { readonly kind: "dead"; readonly error: Bytes }
-  | { readonly kind: "absent" };
+  | { readonly kind: "absent"; readonly wasAwaited?: true };
 
 /** Returns the outcome in a reply of `RESULT` or `OWATCH`, or `undefined` for an unfinished job. */
 export function outcomeOf({ state, outcome }: ResultReply): Outcome | undefined {

@@ -12,6 +12,9 @@ import { type JobPlace, readFields } from "../command/job-place.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { StopCause } from "./stop-cause.ts";
 
+/** The field that marks a reader's copy of a past job. No server stores it. */
+export const FROM_HISTORY_FIELD = "from_history";
+
 /** A job's state as a user would describe it. */
 export type JobStatus =
   | "gone"

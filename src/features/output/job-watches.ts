@@ -4,7 +4,7 @@
  * Bounds per watcher: one read in flight, one page of output and the messages of its inbox.
  */
 
-import type { Engine } from "../../core/engine/engine.ts";
+import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { assertKnownOptions, invalidOption } from "../../core/support/option-check.ts";
 import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { sleep } from "../../core/support/sleep.ts";
@@ -17,7 +17,7 @@ import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isJobId, outputAliasName, resultAliasName } from "../deduplication/dedup-name.ts";
 import { wasCancelled } from "../job/death-cause.ts";
-import type { ValueReader } from "../job/result-value.ts";
+import type { ValueReader, WithPastJobs } from "../job/result-value.ts";
 import { readBlocked } from "../recovery/retry/blocked-jobs.ts";
 import { type Position, parseCursor } from "./watch-cursor.ts";
 import type { WatchEvent, WatchOptions } from "./watch-event.ts";
@@ -34,6 +34,10 @@ export interface JobWatchesOptions extends ValueReader {
   readonly engine: Engine;
   readonly jobs: Jobs;
   readonly queue: string;
+  /** `undefined` for a client that does not read history. */
+  readonly withPastJobs: WithPastJobs | undefined;
+  /** Finds the latest run of a `jobId`, also in history. */
+  readonly findRun: (jobId: string) => Promise<string>;
 }
 
 /** How a watch is stopped from outside. */
@@ -41,6 +45,15 @@ interface Stop {
   isStopped: boolean;
   /** Ends the wait in progress. */
   interrupt: (() => void) | undefined;
+}
+
+/** A read of a watched job, and the engine that has replied. */
+interface Reading {
+  readonly id: string;
+  readonly job: WatchedJob;
+  readonly inbox: Readonly<WatchInbox>;
+  readonly stop: Stop;
+  readonly engine: Engine;
 }
 
 /** The watches of one queue. `Queue` documents the methods. */
@@ -102,7 +115,7 @@ export class JobWatches {
     this.#stoppers.add(end);
     signal?.addEventListener("abort", end);
     try {
-      const id = (await this.#retrying(stop, () => this.idOf(name))) ?? PLACEHOLDER_ID;
+      const id = (await this.#retrying(stop, () => this.#runOf(name))) ?? PLACEHOLDER_ID;
       while (!stop.isStopped) {
         inbox ??= new WatchInbox(engine, watchChannel(this.#keys.base, id));
         const message = job.isBehind ? undefined : inbox.take();
@@ -128,11 +141,25 @@ export class JobWatches {
     }
   }
 
+  async #runOf(idOrAlias: string): Promise<string> {
+    const id = await this.idOf(idOrAlias);
+    return id === PLACEHOLDER_ID && this.#options.withPastJobs ? await this.#options.findRun(idOrAlias) : id;
+  }
+
+  /** Only the first read can go to history, so the watch of a job in memory never needs the database. */
   async #read(id: string, job: WatchedJob, inbox: Readonly<WatchInbox>, stop: Stop): Promise<WatchEvent[]> {
-    const { engine, queue: queueName } = this.#options;
+    const { engine, withPastJobs } = this.#options;
     const keys = [this.#keys.row(id), this.#keys.base];
+    const send = (to: Engine) => this.#retrying(stop, () => to.act("OWATCH", keys, [id, ...job.readArguments]));
     inbox.noteRead();
-    const reply = await this.#retrying(stop, () => engine.act("OWATCH", keys, [id, ...job.readArguments]));
+    const reply = await send(engine);
+    if (reply === undefined || withPastJobs === undefined || !job.isUnknownTo(reply))
+      return await this.#eventsOf(reply, { id, job, inbox, stop, engine });
+    return await withPastJobs(async (view) => this.#eventsOf(await send(view), { id, job, inbox, stop, engine: view }));
+  }
+
+  async #eventsOf(reply: Reply | undefined, { id, job, inbox, stop, engine }: Reading): Promise<WatchEvent[]> {
+    const queueName = this.#options.queue;
     if (reply === undefined || stop.isStopped) return [];
     const events = job.applyRead(reply);
     if (events.length > 0) inbox.noteChange();
@@ -153,8 +180,10 @@ export class JobWatches {
     return codec.isPlain ? decoded(value) : Promise.resolve(value).then(decoded);
   }
 
-  /** Makes a call, and repeats it through an outage. Returns `undefined` as soon as the watch is stopped. */
-  async #retrying<Reply>(stop: Stop, call: () => Promise<Reply>): Promise<Reply | undefined> {
+  /**
+   * Makes a call, and repeats it through an outage of the server. Returns `undefined` as soon as the watch is stopped.
+   */
+  async #retrying<Found>(stop: Stop, call: () => Promise<Found>): Promise<Found | undefined> {
     const { clock } = this.#options.engine.ports;
     while (!stop.isStopped) {
       try {
@@ -163,6 +192,7 @@ export class JobWatches {
           call().then(resolve, reject);
         });
       } catch (error) {
+        if (isEchoMQError(error, "history_unavailable")) throw error;
         if (!isServerTrouble(error) && !(isEchoMQError(error) && error.retryable)) throw error;
       }
       await sleep(clock, RETRY_MS);

@@ -45,6 +45,13 @@ export class WatchedJob {
     return [generation, String(from), String(PAGE_ENTRIES), ...(this.#notices < 0 ? [] : [String(this.#notices)])];
   }
 
+  /** Whether this reply of `OWATCH` is the first, and has found nothing of the job. */
+  isUnknownTo(reply: Reply): boolean {
+    if (this.#notices >= 0) return false;
+    const read = decodeOwatchReply(reply);
+    return outcomeOf(read)?.kind === "absent" && read.length === 0;
+  }
+
   /** Applies the reply of `OWATCH`. The first reports the job's state before its output, and later ones after it. */
   applyRead(reply: Reply): WatchEvent[] {
     const read = decodeOwatchReply(reply);

@@ -7,10 +7,12 @@
 import { quote } from "../../protocol/quote.ts";
 import { NAME_LANE_PREFIX } from "../../protocol/shared-values.ts";
 import { pausedLanesKey } from "../../transition/store/keys.ts";
+import { explainJob } from "../admin/explain.ts";
 import { readPauses } from "../admin/pauses.ts";
 import { counted } from "../health/queue-check.ts";
 import type { Lane } from "../lane/lane.ts";
 import { isLaneInUse } from "../lane/lane-status.ts";
+import { readFailingChildren } from "../search/failing-children.ts";
 import type { JobFilter } from "../search/job-filter.ts";
 import type { JobSummary } from "../search/job-summary.ts";
 import { searchJobs } from "../search/search-jobs.ts";
@@ -104,7 +106,8 @@ export const cancelWarnings: Warnings<[lane: string | undefined]> = orNone(async
 
 /** Reads the kinds of a job's reasons, and describes each waiting step. A sleep or a backoff gives `undefined`. */
 async function readWaits(core: QueueCore, id: string): Promise<{ kinds: string[]; steps: (string | undefined)[] }> {
-  const { reasons } = await core.explain(id);
+  const context = core[CONTEXT];
+  const { reasons } = await explainJob(context, await context.idOf(id), readFailingChildren);
   const waiting = reasons.flatMap((reason) => (reason.kind === "steps" ? reason.waiting : []));
   const steps = waiting.map(({ name, kind, limiter }) => {
     const awaited = limiter === undefined ? AWAITED[kind] : "a permit";

@@ -14,11 +14,11 @@ import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
 import type { CleanUpState } from "../job/job-marks.ts";
-import { hasKeptSteps, MARK_FIELDS, marksOf } from "../job/job-marks.ts";
+import { FROM_HISTORY_FIELD, hasKeptSteps, MARK_FIELDS, marksOf } from "../job/job-marks.ts";
 import { decodeTags } from "../job/job-tags.ts";
 import { openErrors } from "../job/sealed-error.ts";
 import type { StopCause } from "../job/stop-cause.ts";
-import { isCalled } from "../job/stored-options.ts";
+import { isCalled, schedulerIdOf } from "../job/stored-options.ts";
 import { textsOf } from "../payload/engine-texts.ts";
 import type { CurrentStep, RetryingStep } from "../steps/reading.ts";
 
@@ -73,6 +73,10 @@ export interface JobSummary {
   readonly lane: string | undefined;
   /** Present if it has any. */
   readonly tags?: readonly string[];
+  /** Present if a scheduler has created it. */
+  readonly schedulerId?: string;
+  /** Present if it has left memory, and was read from history. */
+  readonly isFromHistory?: true;
   /** The worker that runs it or ran it last. */
   readonly worker: string | undefined;
   /** The first line of the last error, up to 500 characters. */
@@ -111,8 +115,9 @@ export interface Candidate {
 const FIELDS = [
   ...MARK_FIELDS,
   ...READY_FIELDS,
+  FROM_HISTORY_FIELD,
   ..."name attempts priority alias group owner worker last_error started_at finished_at".split(" "),
-  ..."blocked limiter stalled deferred retried_after history_next tags".split(" "),
+  ..."blocked limiter stalled deferred retried_after history_next tags opts".split(" "),
 ];
 
 /** As `errorText` writes it. */
@@ -134,7 +139,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   const isAtStep = isWaiting && row.has("steps") && row.get("steps") === row.get("attempts");
   const mayRetry = isWaiting && !isAtStep && lastError !== undefined;
   const hasFailed = mayRetry && blockedBy === undefined && (await hasLastRunFailed(engine, keys.row(id), row));
-  const mayBeParked = hasFailed && isCalled(String(await engine.command(["HGET", keys.row(id), "opts"])));
+  const mayBeParked = hasFailed && isCalled(row.get("opts") ?? "");
   const hasStopped = mayBeParked && Number(await engine.command(["ZSCORE", keys.schedule, id])) >= PARKED_AT;
   const marks = marksOf(row);
   const isFailedRerun = marks.cleanUp === "failed" && (await hasKeptSteps(engine, { id, queueName: keys.queue }));
@@ -152,6 +157,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),
     ...(row.has("tags") && { tags: decodeTags(row.get("tags") ?? "") }),
+    ...originFields(row),
     ...errorFields(lastError),
     createdAt: idTime(id).getTime(),
     dueAt,
@@ -202,6 +208,14 @@ function attemptOf(row: ReadonlyMap<string, Bytes>, state: ListedState): number 
   const isWaiting =
     state === "awaiting_children" || row.get("steps") === String(runs) || row.get("limiter")?.startsWith(`${runs} `);
   return Math.max(1, runs - count("stalled") - count("deferred") + (isWaiting && state !== "active" ? 1 : 0));
+}
+
+function originFields(row: ReadonlyMap<string, Bytes>): Pick<JobSummary, "schedulerId" | "isFromHistory"> {
+  const schedulerId = schedulerIdOf(row.get("opts") ?? "");
+  return {
+    ...(schedulerId !== undefined && { schedulerId }),
+    ...(row.has(FROM_HISTORY_FIELD) && { isFromHistory: true }),
+  };
 }
 
 /** Each is absent unless it applies. */

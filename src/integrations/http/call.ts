@@ -8,5 +8,7 @@ export interface Call {
   readonly lane: string | undefined;
   /** The ID or `jobId` in the path; empty if it has none. */
   readonly id: string;
+  /** Asks a paged route for what precedes this sequence number. */
+  readonly before: number | undefined;
   readonly idempotencyKey: string | undefined;
 }

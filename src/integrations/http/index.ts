@@ -35,12 +35,13 @@ export interface HttpApi {
 export function createHttpApi<Native = unknown>(options: HttpApiOptions<Native>): HttpApi {
   const settings = options as HttpApiOptions;
   checkOptions(settings);
-  const { connection, logger, telemetry } = settings;
+  const { connection, history, logger, telemetry } = settings;
   const own: Queue[] = [];
   const queues = settings.queues.map((given) => {
     if (definitionOf(given) === undefined) return given as Queue;
     const queue = new Queue(given as UntypedQueue, {
       ...(connection !== undefined && { connection }),
+      history,
       ...(logger !== undefined && { logger }),
       ...(telemetry !== undefined && { telemetry }),
     });

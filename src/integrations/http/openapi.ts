@@ -3,7 +3,7 @@
 import { toJsonSchema } from "@valibot/to-json-schema";
 import * as v from "valibot";
 import { ROUTES, type Route } from "./routes.ts";
-import { NAME, PROBLEM } from "./schemas.ts";
+import { NAME, PROBLEM, SEQUENCE } from "./schemas.ts";
 
 const EVENTS = {
   200: { description: "Server-sent events, each with JSON as its data", content: { "text/event-stream": {} } },
@@ -50,6 +50,12 @@ function parametersOf(route: Route): object[] {
     { name: "queue", in: "path", required: true, schema },
     route.path.includes("{id}") && { name: "id", in: "path", required: true, schema, description: "An ID or a jobId" },
     { name: "lane", in: "query", schema, description: "Confines the request to the jobs of this lane" },
+    route.isPaged === true && {
+      name: "before",
+      in: "query",
+      schema: jsonSchemaOf(SEQUENCE),
+      description: "The sequence of the previous page's first ending",
+    },
     route.body !== undefined && {
       name: "Idempotency-Key",
       in: "header",

@@ -1,6 +1,7 @@
 /** The options of the HTTP API, and their validation. */
 
 import type { Connected } from "../../api/connected.ts";
+import type { ReadingHistory } from "../../api/reading-history.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole, invalidOption } from "../../core/support/option-check.ts";
@@ -21,7 +22,7 @@ export interface HttpAccess {
 }
 
 /** Options of `createHttpApi`. Set `token`, `authorize` or both. */
-export interface HttpApiOptions<Native = unknown> extends Connected {
+export interface HttpApiOptions<Native = unknown> extends Connected, ReadingHistory {
   /** The queues to serve: definitions, which the API opens on `connection`, or `Queue` objects that you close. */
   readonly queues: readonly (DefinedQueue | { readonly name: string; readonly addBulk: unknown })[];
   /** Clients must send it as `Authorization: Bearer`. At least 16 ASCII characters, without spaces. */
@@ -47,7 +48,7 @@ export const BODY_BYTES_DEFAULT: number = 1024 * 1024;
 
 const TABLE = {
   owner: "createHttpApi",
-  known: ["queues", "connection", "token", "authorize", "basePath", "bodyLimit", "logger", "telemetry"],
+  known: ["queues", "connection", "history", "token", "authorize", "basePath", "bodyLimit", "logger", "telemetry"],
 };
 
 /** @throws EchoMQError `invalid_option`, `unknown_option`. */
@@ -69,7 +70,7 @@ export function checkOptions(options: HttpApiOptions | undefined): void {
   if (names.size === 0 || names.size < given.length) {
     throw invalidOption("queues", "an array of definitions or Queue objects with different names", queues);
   }
-  for (const option of ["connection", "telemetry"] as const) {
+  for (const option of ["connection", "history", "telemetry"] as const) {
     if (options[option] === undefined || !given.every(isQueue)) continue;
     const message = `${option} applies only to definitions in queues. A Queue has its own.`;
     throw new EchoMQError("invalid_option", message, { details: { option } });

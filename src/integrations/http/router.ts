@@ -14,7 +14,7 @@ import { openApiDocument } from "./openapi.ts";
 import { BODY_BYTES_DEFAULT, type HttpApiOptions } from "./options.ts";
 import { JSON_HEADERS, Problem, problemOf } from "./problem.ts";
 import { ROUTES, type Route } from "./routes.ts";
-import { NAME, parsed } from "./schemas.ts";
+import { NAME, parsed, SEQUENCE } from "./schemas.ts";
 
 const URL_PARTS = /^[^/]*\/\/[^/]*([^?#]*)\??([^#]*)/;
 
@@ -72,7 +72,8 @@ export class Router {
     assertMethod(request, route.body === undefined ? "GET" : "POST");
     // Hono's server creates the signal on first use, and would miss a client that leaves during `authorize`.
     if (route.action === "watch" || route.action === "ask") void request.signal;
-    const lane = laneOf(query);
+    const { before, rest } = route.isPaged ? takeBefore(query) : { before: undefined, rest: query };
+    const lane = laneOf(rest);
     const key = route.body === undefined ? null : request.headers.get("idempotency-key");
     const idempotencyKey = key === null ? undefined : parsed(NAME, key, "Idempotency-Key");
     const reading = { bytesMax: bodyLimit, incoming, share: route.action === "ask" ? shares.ask : shares.other };
@@ -84,7 +85,7 @@ export class Router {
     }
     const queue = this.#queues.get(name);
     if (queue === undefined) throw new Problem(404, "queue_absent", "This API does not serve that queue");
-    const result = await route.run({ request, queue, lane, id, idempotencyKey }, body);
+    const result = await route.run({ request, queue, lane, id, before, idempotencyKey }, body);
     if (route.reply !== undefined) return success(clientJson(result));
     const events = result as Response;
     if (request.method !== "HEAD") return events;
@@ -116,11 +117,23 @@ function match(path: string): { route: Route; name: string; id: string } {
   );
 }
 
+/** Splits a valid parameter `before` off a query. */
+function takeBefore(query: string): { before: number | undefined; rest: string } {
+  const parts = query.split("&");
+  const at = parts.findIndex((part) => /^before=\d+$/.test(part));
+  const before = at < 0 ? undefined : parsed(SEQUENCE, Number(parts.splice(at, 1)[0]?.split("=")[1]), "before");
+  return { before, rest: parts.join("&") };
+}
+
 /** A misspelt or repeated `lane` must not widen the request to the whole queue. */
 function laneOf(query: string): string | undefined {
   if (query === "") return undefined;
   if (!/^lane=[^&]*$/.test(query))
-    throw new Problem(400, "invalid_request", "The query can have only one parameter, lane");
+    throw new Problem(
+      400,
+      "invalid_request",
+      "The query can have only one parameter, lane, and for endings also before",
+    );
   const lane = decoded(query.slice("lane=".length).replaceAll("+", " "));
   assertLane(lane);
   return lane;

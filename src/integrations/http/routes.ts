@@ -3,7 +3,7 @@
 import type * as v from "valibot";
 import { addJob, addJobs } from "./add-jobs.ts";
 import type { Call } from "./call.ts";
-import { askJob, cancelJob, readJob, sendMessage, watchJob } from "./job-actions.ts";
+import { askJob, cancelJob, readEndings, readJob, sendMessage, watchJob } from "./job-actions.ts";
 import type { HttpAccess } from "./options.ts";
 import {
   ADDED_JOB,
@@ -11,6 +11,7 @@ import {
   ASK,
   CANCELLATION,
   CANCELLED,
+  ENDINGS,
   JOB,
   MESSAGE,
   NEW_JOB,
@@ -29,6 +30,8 @@ export interface Route<Body = unknown> {
   readonly body?: v.GenericSchema<unknown, Body>;
   /** Without it, `run` returns a `Response` with events. */
   readonly reply?: v.GenericSchema;
+  /** Whether it takes the parameter `before`. */
+  readonly isPaged?: true;
   names?(body: Body): string[];
   run(call: Call, body: Body): Promise<unknown>;
 }
@@ -63,6 +66,15 @@ export const ROUTES: readonly Route[] = [
     path: "/jobs/{id}",
     reply: JOB,
     run: readJob,
+  }),
+  route({
+    operationId: "readEndings",
+    summary: "List the endings in history of a job, or of all runs of a jobId",
+    action: "read",
+    path: "/jobs/{id}/endings",
+    reply: ENDINGS,
+    isPaged: true,
+    run: readEndings,
   }),
   route({
     operationId: "watchJob",

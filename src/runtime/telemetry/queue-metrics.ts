@@ -6,6 +6,7 @@ import {
   type DeathWord,
   withLanesInPending,
 } from "../../features/command/state-names.ts";
+import type { HistoryHealth } from "../../features/history/history-health.ts";
 import type { ServerMemory } from "../../features/memory/server-memory.ts";
 import type { QueueLimiter } from "../../features/permits/queue-limiters.ts";
 import { type BlockedCounts, totalOf } from "../../features/recovery/retry/blocked-jobs.ts";
@@ -25,6 +26,7 @@ export interface MeasuredQueue {
   getBlockedCounts?(): Promise<BlockedCounts>;
   getRetryingCount?(): Promise<number>;
   getMemory?(): Promise<ServerMemory | undefined>;
+  getHistoryHealth?(): Promise<HistoryHealth | undefined>;
   limiters?(): Promise<readonly QueueLimiter[]>;
 }
 
@@ -91,6 +93,13 @@ export const QUEUE_METRICS: readonly Metric<QueueState>[] = [
     ({ limiters }) => summed(limiters.flatMap(heldPermits)),
     ["limiter", "holder"],
   ],
+  ofHistory("waiting_endings", "Endings that wait on the server for an archiver.", (state) => state.waitingCount),
+  ofHistory("waiting_bytes", "The size of those endings.", (state) => state.waitingBytes),
+  ofHistory("oldest_seconds", "Age of the oldest of them, or 0.", (state) => state.oldestAgeMs / 1000),
+  ofHistory("full", "1 if new jobs are refused because history is behind.", (state) => Number(state.isFull)),
+  ofHistory("missed_endings_total", "Endings that found no room, and have no record.", (state) => state.missedCount),
+  ofHistory("gap_timestamp_seconds", "Unix time of the latest gap, or 0.", (state) => (state.gap?.at ?? 0) / 1000),
+  ofHistory("old_workers", "Live workers that are too old to record endings.", (state) => state.oldWorkers.length),
 ];
 
 /** A metric's samples for a queue that may not have been read. */
@@ -118,7 +127,7 @@ export function scrapedMetrics<State>(metrics: readonly Metric<State>[]): Scrape
 
 /** `blocked` is a number if the queue does not tell the causes apart. */
 export async function readQueueState(queue: MeasuredQueue) {
-  const [counts, oldestMs, isPaused, workers, limiters = [], blocked = 0, retryingCount = 0, memory] =
+  const [counts, oldestMs, isPaused, workers, limiters = [], blocked = 0, retryingCount = 0, memory, history] =
     await Promise.all([
       queue.getJobCounts(...ALL_COUNT_WORDS),
       queue.oldestPendingAge(),
@@ -128,8 +137,14 @@ export async function readQueueState(queue: MeasuredQueue) {
       queue.getBlockedCounts?.() ?? queue.getBlockedCount?.(),
       queue.getRetryingCount?.(),
       queue.getMemory?.(),
+      queue.getHistoryHealth?.(),
     ]);
-  return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blocked, retryingCount, memory };
+  return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blocked, retryingCount, memory, history };
+}
+
+/** A queue without history has no samples. */
+function ofHistory(name: string, help: string, valueOf: (history: HistoryHealth) => number): Metric<QueueState> {
+  return [`echomq_queue_history_${name}`, help, ({ history }) => (history === undefined ? [] : valueOf(history))];
 }
 
 /** The counts are the protocol's, with `lanes` apart. */

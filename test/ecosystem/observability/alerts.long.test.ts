@@ -29,6 +29,10 @@ const HEALTHY: Metrics = {
   died_jobs_total: () => 40,
   cancelled_jobs_total: () => 10,
   failed_clean_ups_total: () => 3,
+  history_oldest_seconds: () => 120,
+  history_full: () => 0,
+  history_old_workers: () => 0,
+  history_gap_timestamp_seconds: () => 0,
   memory_used_bytes: () => 79,
   memory_max_bytes: () => 100,
 };
@@ -45,6 +49,10 @@ const TROUBLES: Readonly<Record<string, Metrics>> = {
   EchoMQWorkflowsBlocked: { blocked_jobs: () => 1, "blocked_jobs_by_cause:mismatch": () => 1 },
   EchoMQWorkflowsFailing: { blocked_jobs: () => 1, "blocked_jobs_by_cause:failing": () => 1 },
   EchoMQWorkflowsStopped: { blocked_jobs: () => 1, "blocked_jobs_by_cause:stopped": () => 1 },
+  EchoMQHistoryBehind: { history_oldest_seconds: () => 121 },
+  EchoMQHistoryFull: { history_full: () => 1 },
+  EchoMQHistoryOldWorker: { history_old_workers: () => 1 },
+  EchoMQHistoryGap: { history_gap_timestamp_seconds: () => 600 },
   EchoMQMemoryHigh: { memory_used_bytes: () => 80 },
   EchoMQMemoryFull: { memory_used_bytes: () => 98 },
 };

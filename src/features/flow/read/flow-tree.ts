@@ -16,9 +16,9 @@ import { assertKnownOptions, assertWhole } from "../../../core/support/option-ch
 import { assertQueueName } from "../../../protocol/key.ts";
 import type { StateAnswer } from "../../../protocol/registry.generated.ts";
 import { ALIAS_PREFIX } from "../../../protocol/shared-values.ts";
+import { Jobs } from "../../command/job-commands.ts";
 import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
-import type { StoredJob } from "../../job/job.ts";
-import type { PayloadCodec } from "../../payload/payload-codec.ts";
+import { type QueueReader, readStoredJob, type StoredJob } from "../../job/job.ts";
 import type { ChildPolicy } from "../add/flow-literal.ts";
 import { CHILD_STATES, readFirstChildren } from "./child-pages.ts";
 import { type Child, childResult, hasChildren, readResults } from "./flow-children.ts";
@@ -55,19 +55,12 @@ export interface FlowTree {
   readonly children: readonly FlowTree[];
 }
 
-/** Read access to one queue of a flow. */
-export interface FlowReader {
-  readonly core: {
-    getJob(id: string): Promise<StoredJob | undefined>;
-    getState(id: string): Promise<StateAnswer>;
-  };
-  readonly codec: PayloadCodec;
-}
-
 /** Dependencies for reading flows. */
 export interface FlowSource {
   readonly engine: Engine;
-  readonly queueOf: (name: string) => FlowReader;
+  readonly queueOf: (name: string) => QueueReader;
+  /** Resolves the `jobId` of the root. */
+  readonly findRoot: (root: JobPlace) => Promise<string>;
 }
 
 /** One read of a tree. `seen` has the keys of the jobs that it has reached. */
@@ -98,17 +91,19 @@ export async function readFlow(source: FlowSource, request: JobPlace & FlowTreeO
   assertQueueName(queueName);
   assertWhole(depth, "depth", { min: 1, max: FLOW_DEPTH_MAX });
   assertWhole(maxChildren, "maxChildren", { min: 1, max: FLOW_JOBS_MAX });
-  const root = await readMember(source, { id, queueName });
+  const root = await readMember(source, { id: await source.findRoot({ id, queueName }), queueName });
   const tree = await readNode({ ...source, depth, maxChildren, seen: new Set() }, root, 1);
   return tree.job === undefined && tree.childCount === 0 ? undefined : tree;
 }
 
 async function readMember({ engine, queueOf }: FlowSource, child: Member["child"]): Promise<Member> {
   const { queueName } = child;
-  const { core } = queueOf(queueName);
-  const job = await core.getJob(child.substituteId ?? child.id);
+  const job = await readStoredJob(queueOf(queueName), engine, child.substituteId ?? child.id);
   if (job === undefined) return { child, job, state: "absent", isParent: false };
-  const [state, isParent] = await Promise.all([core.getState(job.id), hasChildren(engine, { id: job.id, queueName })]);
+  const [state, isParent] = await Promise.all([
+    new Jobs(engine).getState(queueName, job.id),
+    hasChildren(engine, { id: job.id, queueName }),
+  ]);
   return { child, job, state, isParent };
 }
 

@@ -1,24 +1,23 @@
-/** Finds the run that a person means by a `jobId`. A completed workflow in the history no longer holds its own. */
+/** Finds the run that a person means by a `jobId`. A workflow that `workflowHistory` keeps no longer holds its own. */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { PLACEHOLDER_ID } from "../../protocol/shared-values.ts";
 import { historyIndexKey } from "../../transition/store/keys.ts";
 import { aliasName } from "../deduplication/dedup-name.ts";
-import { HandOff, historyOf } from "../history/hand-off.ts";
 import { bytesReply, listOf } from "./command-reply.ts";
 import { findId } from "./id-lookup.ts";
 import { Jobs } from "./job-commands.ts";
 import { QueueKeys } from "./queue-keys.ts";
 
-/** The history has no index by `jobId`, so a miss costs one read for each of its newest jobs, up to this many. */
+/** Kept workflows have no index by `jobId`, so a miss costs one read for each of the newest, up to this many. */
 const SEARCHED_MAX = 10_000;
 const READS_AT_ONCE = 100;
 
 /**
- * Like {@link findId}, but falls back to the newest run in the history. It is only for reports: a program that adds a
- * job unless `getJob` finds one must see that the `jobId` is free.
+ * Like {@link findId}, but falls back to the newest kept workflow. It is only for reports: a program that adds a job
+ * unless `getJob` finds one must see that the `jobId` is free.
  */
-export async function findLatestRun(engine: Engine, queue: string, idOrAlias: string): Promise<string> {
+export async function findRunInMemory(engine: Engine, queue: string, idOrAlias: string): Promise<string> {
   const holder = await findId(new Jobs(engine), queue, idOrAlias);
   if (holder !== PLACEHOLDER_ID || holder === idOrAlias) return holder;
   const keys = new QueueKeys(queue);
@@ -30,7 +29,5 @@ export async function findLatestRun(engine: Engine, queue: string, idOrAlias: st
     const found = newest[aliases.lastIndexOf(aliasName(idOrAlias))];
     if (found !== undefined) return found;
   }
-  const history = historyOf(engine);
-  if (history === undefined) return PLACEHOLDER_ID;
-  return (await new HandOff(engine, queue, history).endings({ jobId: idOrAlias }, 1))[0]?.id ?? PLACEHOLDER_ID;
+  return PLACEHOLDER_ID;
 }

@@ -1,0 +1,47 @@
+/** Reads one job by its ID or `jobId`, from memory or else from history. A job in memory costs nothing extra. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { PLACEHOLDER_ID } from "../../protocol/shared-values.ts";
+import { findId } from "../command/id-lookup.ts";
+import { Jobs } from "../command/job-commands.ts";
+import { findRunInMemory } from "../command/kept-runs.ts";
+import type { QueuePlace } from "../command/queue-keys.ts";
+import { historyOf } from "./history.ts";
+import { HistoryReader } from "./history-reader.ts";
+import { withPastJobs } from "./history-view.ts";
+
+/** Returns the ID of the job that holds a `jobId`, or else of its run that ended last. An ID is returned as it is. */
+export async function findRun(place: QueuePlace, idOrAlias: string): Promise<string> {
+  const holder = await findId(new Jobs(place.engine), place.queue, idOrAlias);
+  if (holder !== PLACEHOLDER_ID || holder === idOrAlias) return holder;
+  const last = await HistoryReader.of(place)?.last({ jobId: String(idOrAlias) });
+  return typeof last === "object" ? last.id : PLACEHOLDER_ID;
+}
+
+/** Like {@link findRun}, for reports, which also find a kept workflow that history does not have. */
+export async function findReportedRun(place: QueuePlace, idOrAlias: string): Promise<string> {
+  const id = historyOf(place.engine) === undefined ? PLACEHOLDER_ID : await findRun(place, idOrAlias);
+  return id === PLACEHOLDER_ID ? await findRunInMemory(place.engine, place.queue, idOrAlias) : id;
+}
+
+/**
+ * Returns what `read` finds of a job. If it misses the job, it is called again with a view that includes history.
+ *
+ * @throws EchoMQError `history_unavailable`.
+ */
+export async function readJob<Found>(
+  place: QueuePlace,
+  idOrAlias: string,
+  read: (engine: Engine, id: string) => Promise<Found>,
+): Promise<Found> {
+  const id = await findRun(place, idOrAlias);
+  const found = await read(place.engine, id);
+  if (!isMissing(found) || id === PLACEHOLDER_ID || historyOf(place.engine) === undefined) return found;
+  return await withPastJobs(place.engine, (view) => read(view, id));
+}
+
+/** The ways in which readers say that there is no such job. */
+function isMissing(found: unknown): boolean {
+  const state: unknown = typeof found === "object" ? Reflect.get(found ?? {}, "state") : found;
+  return found === undefined || state === "gone" || state === "absent";
+}
