@@ -26,6 +26,7 @@ export const STORING_WORK: ReadonlySet<string> = new Set([
   "FADD",
   "FLOW",
   "GENQUEUE",
+  "PASTSTAGE",
   "PUT",
   "SAPPEND",
   "SSAVE",
@@ -46,7 +47,7 @@ export const STORING_ENDING: ReadonlySet<string> = new Set([
 ]);
 
 /** The commands that cancel jobs. */
-export const STORING_CANCELLATION: ReadonlySet<string> = new Set(["BULK", "CANCEL"]);
+export const STORING_CANCELLATION: ReadonlySet<string> = new Set(["BULK", "CANCEL", "PASTDROP"]);
 
 /** The commands whose replies wait for every durability requirement. */
 export const DURABLE_ALWAYS: ReadonlySet<string> = new Set([

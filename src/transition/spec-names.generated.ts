@@ -397,6 +397,12 @@ export const OBLITERATE_BUDGET_MAX = 1000;
 export const OBLITERATE_OK = 0;
 export const OBLITERATE_MORE = 1;
 
+export const PASTDROP_COUNT_MAX = 250;
+
+export const PASTNOTE_MS_MAX = 3600000;
+
+export const PASTSTAGE_REST_MAX = 1000;
+
 export const PLAINJOBS_REST_MAX = 100;
 
 export const PRIORITY_PRIORITY_MAX = 2097152;

@@ -89,9 +89,13 @@ import { bulk } from "./operator/bulk.ts";
 import { clean } from "./operator/clean.ts";
 import { drain } from "./operator/drain.ts";
 import { halt } from "./operator/halt.ts";
-import { history } from "./operator/history.ts";
 import { limits } from "./operator/limits.ts";
 import { obliterate } from "./operator/obliterate.ts";
+import { pastdrop } from "./operator/pastdrop.ts";
+import { pastnote } from "./operator/pastnote.ts";
+import { pastpolicy } from "./operator/pastpolicy.ts";
+import { pastrestore } from "./operator/pastrestore.ts";
+import { paststage } from "./operator/paststage.ts";
 import { plainjobs } from "./operator/plainjobs.ts";
 import { priority } from "./operator/priority.ts";
 import { purge } from "./operator/purge.ts";
@@ -104,7 +108,6 @@ import { counts } from "./read/counts.ts";
 import { examine } from "./read/examine.ts";
 import { explain } from "./read/explain.ts";
 import { maxed } from "./read/maxed.ts";
-import { past } from "./read/past.ts";
 import { ratettl } from "./read/ratettl.ts";
 import { state } from "./read/state.ts";
 import { advance } from "./repeat/advance.ts";
@@ -223,9 +226,13 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   CLEAN: clean,
   DRAIN: drain,
   HALT: halt,
-  HISTORY: history,
   LIMITS: limits,
   OBLITERATE: obliterate,
+  PASTDROP: pastdrop,
+  PASTNOTE: pastnote,
+  PASTPOLICY: pastpolicy,
+  PASTRESTORE: pastrestore,
+  PASTSTAGE: paststage,
   PLAINJOBS: plainjobs,
   PRIORITY: priority,
   PURGE: purge,
@@ -238,7 +245,6 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   EXAMINE: examine,
   EXPLAIN: explain,
   MAXED: maxed,
-  PAST: past,
   RATETTL: ratettl,
   STATE: state,
   ADVANCE: advance,

@@ -6,9 +6,9 @@
  * - A value that can be `false` is an `Option`, unwrapped where TypeScript has narrowed it.
  */
 
+import { ts } from "../lua/typescript.ts";
 import { modulePath, snake, textLiteral, valueName } from "./names.mjs";
 import { ABSENT, BOOL, INT, keyOf, list, NEVER, opt, rustType, same, TEXT, UNIT, VALUE } from "./types.mjs";
-import { ts } from "../lua/typescript.ts";
 
 const K = ts.SyntaxKind;
 
@@ -30,6 +30,8 @@ const PRIMITIVES = {
   discard: { type: UNIT },
   unset: { type: BOOL },
   demand: { type: UNIT },
+  permits: { type: BOOL },
+  fullness: { type: INT },
   shared: { type: BOOL },
   json: { type: TEXT },
   error: { type: VALUE },

@@ -10,6 +10,7 @@ REASONS = {
     "child_exists": r"\AEMQSTATE child exists .",
     "own_parent": r"\AEMQSTATE job is its own parent",
     "jobs_active": r"\AEMQSTATE active",
+    "history_full": r"\AEMQBACKLOG history is full\Z",
     "lane_full": r"\AEMQBACKLOG no room in lane ",
     "key_denied": r"(?s)\A(?:NOPERM|ERR ACL failure|ERR The user).*emq:\{",
     "unreadable": "The folder could not read",

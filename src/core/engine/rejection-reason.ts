@@ -13,6 +13,7 @@ const REASONS = {
   own_parent: /^EMQSTATE job is its own parent/,
   jobs_active: /^EMQSTATE active/,
   lane_full: /^EMQBACKLOG no room in lane (?<lane>.+)$/s,
+  history_full: /^EMQBACKLOG history is full$/,
   key_denied: /^(?:NOPERM|ERR ACL failure|ERR The user).*emq:\{/s,
   unreadable: /The folder could not read/,
   heap_full: /^OOM .* share of the heap/,

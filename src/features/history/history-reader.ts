@@ -68,11 +68,12 @@ export class HistoryReader {
 
   /** Returns the newest endings of a job or a `jobId` before a sequence number, newest first. */
   async endings(name: JobName, before: number, limits: PageLimits): Promise<PastJob[]> {
-    const { snapshots } = await this.snapshots.find(name, 100);
-    const waiting = snapshots.filter(({ sequence }) => sequence < before).slice(0, limits.rows);
+    const { snapshots: waiting, hasMore } = await this.snapshots.find(name, limits.rows, { before });
     const left = { rows: limits.rows - waiting.length, bytes: limits.bytes - sizeOf(waiting) };
     if (left.rows <= 0 || left.bytes <= 0) return waiting;
-    const filter = { ...name, cursor: waiting.at(-1)?.sequence ?? before, isDescending: true };
+    const cursor = waiting.at(-1)?.sequence ?? before;
+    if (hasMore) return [...waiting, ...(await this.endings(name, cursor, left))];
+    const filter = { ...name, cursor, isDescending: true };
     return [...waiting, ...((await (await this.rows())?.list(filter, left))?.jobs ?? [])];
   }
 

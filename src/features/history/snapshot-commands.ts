@@ -5,11 +5,20 @@
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
-import { pastStateKey } from "../../transition/store/keys.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { WIRE_VERSION } from "../../protocol/wire-version.ts";
+import { PASTDROP_COUNT_MAX } from "../../transition/spec-names.generated.ts";
+import { pastNamesKey, pastStateKey, pastWaitingKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { readServerNow } from "../command/server-clock.ts";
 import { aliasName } from "../deduplication/dedup-name.ts";
-import { decodeSnapshot, keyArguments, type PastJob, type Snapshot } from "./past-job.ts";
+import { isHistoryFull } from "../memory/history-backlog.ts";
+import { readServerMemory } from "../memory/server-memory.ts";
+import { stageSlices } from "./job-slices.ts";
+import type { PastJob } from "./past-job.ts";
+import { readSnapshots, type Snapshot, type SnapshotPage } from "./snapshot-reader.ts";
 
 /** What a definition declares. */
 export interface HistoryPolicy {
@@ -49,6 +58,12 @@ export interface HistoryStatus {
 /** One job by its generated ID, or all runs of a `jobId`. */
 export type JobName = { readonly id: string } | { readonly jobId: string };
 
+/** The default bound of the backlog: this many bytes, or this share of the store's limit if that is less. */
+const BACKLOG_BYTES_DEFAULT = 256 * 2 ** 20;
+const BACKLOG_SHARE_DEFAULT = 0.25;
+
+const SEQUENCE_DIGITS = 16;
+
 /** The commands of one queue. It keeps no state, so it can be created for each call. */
 export class SnapshotCommands {
   readonly #engine: Engine;
@@ -59,71 +74,75 @@ export class SnapshotCommands {
     this.#keys = new QueueKeys(queue);
   }
 
-  /** Only reads. */
+  /** Only reads, with plain commands. */
   async status(): Promise<HistoryStatus> {
-    const [now, bound, waiting, oldest, stored] = listOf(await this.#run("PAST", ["status"]));
-    const state = pairsOf(stored);
+    const { base } = this.#keys;
+    const [now, count, state] = await Promise.all([
+      readServerNow(this.#engine),
+      this.#engine.command(["ZCARD", pastWaitingKey(base)]),
+      this.#engine.command(["HGETALL", pastStateKey(base)]).then(pairsOf),
+    ]);
     const number = (name: string) => (state.has(name) ? Number(state.get(name)) : undefined);
-    const isRequired = state.get("required") !== "0";
-    const policy = { ageMs: number("age") || Infinity, isRequired, maxBacklogBytes: Number(bound) };
-    const gapAt = number("gap_at");
+    const [maxBacklogBytes, gapAt] = [number("bound"), number("gap_at")];
+    const policy = { ageMs: number("age") || Infinity, isRequired: state.get("required") === "1" };
     return {
-      now: Number(now),
-      policy: Number(bound) > 0 ? policy : undefined,
-      isTurnedOff: state.get("off") === "1",
-      isFull: Number(bound) > 0 && isRequired && (number("bytes") ?? 0) >= Number(bound),
-      waitingCount: Number(waiting),
+      now,
+      policy: maxBacklogBytes === undefined ? undefined : { ...policy, maxBacklogBytes },
+      isTurnedOff: state.has("off"),
+      isFull: count !== 0 && (await isHistoryFull(this.#engine, this.#keys)),
+      waitingCount: Number(count),
       waitingBytes: number("bytes") ?? 0,
-      oldestAt: Number(waiting) > 0 ? Number(String(oldest).split(" ")[1]) : undefined,
+      oldestAt: count === 0 ? undefined : (number("since") ?? now),
       lastSequence: number("sequence") ?? 0,
-      missedCount: number("dropped") ?? 0,
+      missedCount: number("missed") ?? 0,
       gap: gapAt === undefined ? undefined : { at: gapAt, reason: textOf(state.get("gap") ?? "") },
-      link: state.get("database"),
+      link: state.get("link"),
       savedSequence: number("saved"),
     };
   }
 
   /**
    * Stores the policy, which turns recording on, also after {@link turnOff}. With `ifAbsent`, it does so only for a
-   * queue that has no policy and was not turned off. Endings are recorded from when it resolves.
+   * queue that has no policy and was not turned off, and otherwise only reads. Endings are recorded once it resolves.
+   *
+   * @throws EchoMQError `unsupported` in shared mode.
    */
   async declare(policy: HistoryPolicy, { ifAbsent = false }: { readonly ifAbsent?: boolean } = {}): Promise<void> {
-    const status = ifAbsent ? await this.status() : undefined;
-    if (status?.policy !== undefined || status?.isTurnedOff) return;
-    const required = policy.isRequired ? "1" : "0";
-    await this.#run("HISTORY", ["bound", String(policy.maxBacklogBytes ?? 256 * 2 ** 20), required]);
-    await this.#note("age", String(Number.isFinite(policy.ageMs) ? policy.ageMs : 0));
-    await this.#note("required", required);
-    await this.#note("off", "0");
+    const { base, queue } = this.#keys;
+    if (this.#engine.wireVersion !== WIRE_VERSION) {
+      const why = "clients of protocol 3 would end its jobs without a record";
+      throw new EchoMQError("unsupported", `Queue ${quote(queue)} cannot have history in shared mode, because ${why}`);
+    }
+    const isStored = (field: string) => this.#engine.command(["HEXISTS", pastStateKey(base), field]);
+    if (ifAbsent && (await Promise.all(["bound", "off"].map(isStored))).includes(1)) return;
+    const bound = policy.maxBacklogBytes ?? (await this.#defaultBound());
+    const age = Number.isFinite(policy.ageMs) ? policy.ageMs : 0;
+    await this.#run("PASTPOLICY", [ifAbsent ? "if_absent" : "always", bound, policy.isRequired ? 1 : 0, age]);
   }
 
   /** Stops recording and lets adds in. Waiting snapshots stay, and no gap is noted. */
   async turnOff(): Promise<void> {
-    await this.#note("off", "1");
-    await this.#run("HISTORY", ["bound", "0", "0"]);
+    await this.#run("PASTPOLICY", ["always", 0, 0, 0]);
   }
 
   /** Takes or renews the lead among archivers for `ms`; 0 gives it up. Returns `false` while another token has it. */
   async lead(token: string, ms: number): Promise<boolean> {
-    return (await this.#run("HISTORY", ["lead", token, String(ms)])) === 1;
+    return (await this.#run("PASTNOTE", ["leader", token, ms])) === token;
   }
 
   /** Stores the link unless there is one, or in any case with `replaces`. Returns the link that is stored then. */
   async link(link: string, { replaces = false }: { readonly replaces?: boolean } = {}): Promise<string> {
-    if (replaces) await this.#engine.command(["HDEL", pastStateKey(this.#keys.base), "database"]);
-    return bytesReply(await this.#note("database", link));
+    return bytesReply(await this.#run("PASTNOTE", [replaces ? "new_link" : "link", link]));
   }
 
   /** Stores up to which sequence number the database has rows. It may go back. */
   async noteSaved(sequence: number): Promise<void> {
-    await this.#note("saved", String(sequence));
+    await this.#run("PASTNOTE", ["saved", sequence]);
   }
 
   /** Notes that rows from before now may be missing or out of date. `reason` is a sentence for operators. */
   async noteGap(reason: string): Promise<void> {
-    const { now } = await this.status();
-    await this.#note("gap", bytesOf(reason));
-    await this.#note("gap_at", String(now));
+    await this.#run("PASTNOTE", ["gap", bytesOf(reason)]);
   }
 
   /**
@@ -131,22 +150,33 @@ export class SnapshotCommands {
    * one is larger. Only an empty page means that there are no more.
    */
   async readAfter(sequence = 0): Promise<Snapshot[]> {
-    return listOf(await this.#run("PAST", ["after", String(sequence)])).map(decodeSnapshot);
+    return await this.#readWaiting([`(${sequence}`, "+inf", "BYSCORE"]);
   }
 
   /** Like {@link readAfter}, but before a sequence number and newest first. */
   async readBefore(sequence = Number.MAX_SAFE_INTEGER): Promise<Snapshot[]> {
-    return listOf(await this.#run("PAST", ["before", String(sequence)])).map(decodeSnapshot);
+    return await this.#readWaiting([`(${sequence}`, "-inf", "BYSCORE", "REV"]);
   }
 
   /**
-   * Reads the newest `most` snapshots of a job, up to 100, newest first. `isLive` says whether the job with that `id`
-   * was in memory at the same moment, and is `false` for a `jobId`. Older endings than those returned are rows.
+   * Reads one page of a job's newest `most` snapshots with a sequence number below `before`, newest first. Unless the
+   * page says that it has more, or is full, older endings are rows. `isLive` says whether the job with that `id` was in
+   * memory just before, and is `false` for a `jobId`.
    */
-  async find(name: JobName, most: number): Promise<{ readonly isLive: boolean; readonly snapshots: Snapshot[] }> {
-    const stored = "id" in name ? bytesOf(name.id) : aliasName(name.jobId);
-    const [isLive, found] = listOf(await this.#run("PAST", ["find", stored, String(most)]));
-    return { isLive: isLive === 1, snapshots: listOf(found).map(decodeSnapshot) };
+  async find(
+    name: JobName,
+    most: number,
+    { before = Number.MAX_SAFE_INTEGER }: { readonly before?: number | undefined } = {},
+  ): Promise<SnapshotPage & { readonly isLive: boolean }> {
+    const { base } = this.#keys;
+    const prefix = `${"id" in name ? bytesOf(name.id) : aliasName(name.jobId)}\0`;
+    const range = [`(${prefix}${String(before).padStart(SEQUENCE_DIGITS, "0")}`, `[${prefix}`, "BYLEX", "REV"];
+    const list = async () => (await this.#range(pastNamesKey(base), range, most)).map((it) => it.slice(prefix.length));
+    const [exists, page] = await Promise.all([
+      "id" in name && this.#engine.command(["EXISTS", this.#keys.row(name.id)]),
+      readSnapshots(this.#engine, base, list),
+    ]);
+    return { ...page, isLive: exists === 1 };
   }
 
   /**
@@ -155,41 +185,59 @@ export class SnapshotCommands {
    */
   async drop(snapshots: readonly Snapshot[]): Promise<boolean> {
     const last = snapshots.at(-1);
-    if (last === undefined) return true;
-    const bytes = snapshots.reduce((sum, snapshot) => sum + snapshot.bytes, 0);
-    const keys = snapshots.flatMap(({ sequence, sideKeys }) => [
-      `${sequence}`,
-      ...sideKeys.map(({ suffix }) => `${sequence}:${suffix}`),
-    ]);
-    const args = ["saved", String(snapshots.length), last.id, last.label, String(bytes), ...keys];
-    return (await this.#run("HISTORY", args)) === 1;
+    return last === undefined || (await this.#run("PASTDROP", [snapshots.length, last.entry])) === 1;
   }
 
   /** Writes a past job into a scratch store, as a retained one without names or tags. Does nothing if it is there. */
   async copy(job: PastJob): Promise<void> {
-    await this.#run("HISTORY", ["copy", job.id, "0", "0"].concat(keyArguments(job)));
+    await this.#writeBack(job, "copy", 0);
   }
 
   /**
-   * Puts a past job back as a retained one, so that it can be retried. `readAt` is the server's time from before the
-   * caller found the job gone. Returns `false` if the job is in memory, if this ending or a later one has just been
-   * restored, or if `readAt` is over 30 s ago.
+   * Puts a past job back as a retained one for two minutes, so that it can be retried. `readAt` is the server's time
+   * from before the caller found the job gone. Returns `false` if the job is in memory, if this ending or a later one
+   * has just been restored, or if `readAt` is over 30 s ago.
    */
   async restore(job: PastJob, readAt: number): Promise<boolean> {
-    const args = ["restore", job.id, String(job.sequence), String(readAt)].concat(keyArguments(job));
-    return (await this.#run("HISTORY", args)) === 1;
+    return await this.#writeBack(job, "restore", readAt);
   }
 
-  /** Undoes {@link restore} after a refused retry, unless another client has retried the job. */
+  /** Undoes {@link restore} after a refused retry. It does nothing unless the job is in memory as it ended then. */
   async release(job: PastJob): Promise<void> {
-    await this.#run("HISTORY", ["release", job.id, job.fields.get("finished_at") ?? ""]);
+    await this.#runOn(job, ["release", job.fields.get("finished_at") ?? 0, 0, 0, 0]);
   }
 
-  #note(name: string, value: Bytes): Promise<Reply> {
-    return this.#run("HISTORY", ["note", name, value]);
+  async #defaultBound(): Promise<number> {
+    const { maxBytes = Infinity } = (await readServerMemory(this.#engine, this.#keys.queue)) ?? {};
+    return Math.min(BACKLOG_BYTES_DEFAULT, Math.ceil(maxBytes * BACKLOG_SHARE_DEFAULT));
   }
 
-  #run(command: "PAST" | "HISTORY", args: readonly Bytes[]): Promise<Reply> {
-    return this.#engine.act(command, [this.#keys.base, this.#keys.pending], args);
+  async #readWaiting(range: readonly Bytes[]): Promise<Snapshot[]> {
+    const { base } = this.#keys;
+    const list = () => this.#range(pastWaitingKey(base), range, PASTDROP_COUNT_MAX);
+    return (await readSnapshots(this.#engine, base, list)).snapshots;
+  }
+
+  async #range(key: Bytes, range: readonly Bytes[], most: number): Promise<Bytes[]> {
+    return listOf(await this.#engine.command(["ZRANGE", key, ...range, "LIMIT", "0", String(most)])).map(bytesReply);
+  }
+
+  async #writeBack(job: PastJob, action: "copy" | "restore", readAt: number): Promise<boolean> {
+    const stage = Math.floor(this.#engine.ports.random() * Number.MAX_SAFE_INTEGER);
+    let total = 0;
+    for (const { part, items, count } of stageSlices(job)) {
+      await this.#run("PASTSTAGE", [stage, part, ...items]);
+      total += count;
+    }
+    return (await this.#runOn(job, [action, readAt, job.sequence, stage, total])) === 1;
+  }
+
+  #run(command: "PASTPOLICY" | "PASTNOTE" | "PASTDROP" | "PASTSTAGE", args: readonly (Bytes | number)[]) {
+    const { base } = this.#keys;
+    return this.#engine.act(command, [pastStateKey(base), base], args.map(String));
+  }
+
+  #runOn({ id }: PastJob, args: readonly (Bytes | number)[]): Promise<Reply> {
+    return this.#engine.act("PASTRESTORE", [this.#keys.row(id), this.#keys.base], [id, ...args.map(String)]);
   }
 }

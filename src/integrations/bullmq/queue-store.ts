@@ -1,6 +1,7 @@
 /** Sends the commands of one queue. Groups of steps from the same tick share one `PUT` or `EDIT`. */
 
 import type { Reply } from "../../core/engine/engine.ts";
+import { historyFull } from "../../features/command/backlog-full.ts";
 import { decodeEditReply } from "../../features/command/reply/job/edit.generated.ts";
 import { decodePutReply } from "../../features/command/reply/job/put.generated.ts";
 import { outboxEntry } from "../../features/flow/relay/outbox-entry.ts";
@@ -200,7 +201,9 @@ export class QueueStore {
     if (call.groups >= groupsMax || call.bytes >= CALL_BYTES_MAX) this.flush();
     return call.outcomes.then((outcomes) => {
       const reply = outcomes[index] ?? "";
-      return typeof reply === "string" ? ["ok", reply, steps[3] ?? ""] : reply;
+      if (typeof reply === "string") return ["ok", reply, steps[3] ?? ""];
+      if (reply[0] === "history_full") throw historyFull(this.name);
+      return reply;
     });
   }
 

@@ -11,9 +11,16 @@
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { isNodeFailure, unlessNodeDown } from "../../core/engine/node-status.ts";
-import { cappedLaneOf, isDuplicate, mayHaveCaps, readBacklogRoom } from "../../features/command/backlog-room.ts";
+import {
+  BacklogRoom,
+  cappedLaneOf,
+  isDuplicate,
+  mayHaveCaps,
+  readBacklogRoom,
+} from "../../features/command/backlog-room.ts";
 import { bytesReply } from "../../features/command/command-reply.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
+import { isHistoryFull } from "../../features/memory/history-backlog.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { OutboxJob } from "./row.ts";
 import { BATCH_ROWS_MAX, DEFERRED_LANES_MAX, DEFERRED_PREFIX, type DeferredLane, type OutboxStore } from "./store.ts";
@@ -53,13 +60,14 @@ export class DeferredRows {
   /** Defers the jobs of one queue that must wait, and returns the others. */
   async defer(record: BatchRecord, queue: string, jobs: readonly OutboxJob[]): Promise<readonly OutboxJob[]> {
     const keys = new QueueKeys(queue);
-    const [isCapped, deferredMark, stored] = await Promise.all([
+    const [isCapped, isFull, deferredMark, stored] = await Promise.all([
       mayHaveCaps(this.#engine, keys),
+      isHistoryFull(this.#engine, keys),
       this.#engine.command(["GET", record.deferredKey]),
       this.#engine.command(["GET", record.decisionKey]),
     ]);
     // Deferred rows outlast their cap until a search releases them, and new rows must not overtake them meanwhile.
-    const mayWait = isCapped || deferredMark !== null;
+    const mayWait = isCapped || isFull || deferredMark !== null;
     const decision = stored ?? (await this.#agree(record, mayWait ? await this.#choose(record, keys, jobs) : []));
     const ids = new Set(JSON.parse(bytesReply(decision)) as number[]);
     const deferred = jobs.filter(({ rowId }) => ids.has(rowId));
@@ -91,7 +99,7 @@ export class DeferredRows {
     const unsent = jobs.filter(({ rowId }) => rowId > position);
     const lanes = new Set(unsent.map(cappedLaneOf));
     const [room, duplicates, waiting] = await Promise.all([
-      readBacklogRoom(engine, keys, lanes),
+      readRoom(engine, keys, lanes),
       Promise.all(unsent.map((job) => isDuplicate(engine, keys, job))),
       this.#store.deferredOf(keys.queue, [...lanes].map(markerOf)),
     ]);
@@ -122,7 +130,7 @@ export class DeferredRows {
     const engine = this.#engine;
     const keys = new QueueKeys(queue);
     const names = lanes.map(({ marker }) => laneOf(marker));
-    const room = await unlessNodeDown(engine, keys.base, () => readBacklogRoom(engine, keys, names)).catch(
+    const room = await unlessNodeDown(engine, keys.base, () => readRoom(engine, keys, names)).catch(
       (error: unknown) => {
         if (!isNodeFailure(engine, error)) throw error;
       },
@@ -137,4 +145,10 @@ export class DeferredRows {
     }
     return released;
   }
+}
+
+/** A queue whose history is full has no room, whatever its caps. */
+async function readRoom(engine: Engine, keys: QueueKeys, lanes: Iterable<Bytes>): Promise<BacklogRoom> {
+  const [room, isFull] = await Promise.all([readBacklogRoom(engine, keys, lanes), isHistoryFull(engine, keys)]);
+  return isFull ? new BacklogRoom(0, new Map()) : room;
 }

@@ -10,12 +10,29 @@ import { queueKey } from "./keys.ts";
 import { isOpen, readSetting } from "./settings.ts";
 
 /** What event subscribers add to {@link countSettings}, which is more than all the rest together. */
-export const LISTENERS_WEIGHT = 3;
+export const LISTENERS_WEIGHT = 5;
 
-/** Counts `meta` and the keys that can block the queue, and checks for event subscribers in the same command. */
+/** Whether a count of {@link countSettings} may include the mark of a backlog of history. `meta` alone counts less. */
+export function mayBeBehind(found: number): boolean {
+  return (found >= LISTENERS_WEIGHT ? found - LISTENERS_WEIGHT : found) >= 2;
+}
+
+/** Counts `meta` and the keys that can block claims or adds, and checks for event subscribers in the same command. */
 export function countSettings(s: Server, base: Bytes): number {
   const listeners = queueKey(base, "listeners");
-  return s.call("EXISTS", queueKey(base, "meta"), queueKey(base, "rest"), listeners, listeners, listeners);
+  const behind = queueKey(base, "past:behind");
+  return s.call(
+    "EXISTS",
+    queueKey(base, "meta"),
+    queueKey(base, "rest"),
+    behind,
+    behind,
+    listeners,
+    listeners,
+    listeners,
+    listeners,
+    listeners,
+  );
 }
 
 /** Whether {@link isLimited} can be true. */

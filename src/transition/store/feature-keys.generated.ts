@@ -26,6 +26,11 @@ export function hasHaltsKey(s: Server, base: Bytes): boolean {
   return s.call("ZCARD", queueKey(base, "halts")) > 0;
 }
 
+/** Whether `past:state` exists. Reading its length also type-checks it. */
+export function hasPastStateKey(s: Server, base: Bytes): boolean {
+  return s.call("HLEN", queueKey(base, "past:state")) > 0;
+}
+
 /** Counts `meta` and the features' keys. `EXISTS` counts a repeated key each time, which gives a key its weight. */
 export function countFeatureKeys(s: Server, base: Bytes): number {
   const key0 = queueKey(base, "ring");
@@ -47,5 +52,6 @@ export function countFeatureKeys(s: Server, base: Bytes): number {
     queueKey(base, "rate"),
     queueKey(base, "tokens"),
     queueKey(base, "halts"),
+    queueKey(base, "past:state"),
   );
 }

@@ -8,11 +8,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
+import { isRecording } from "./history/history-state.ts";
 import {
   activeKey,
   dependenciesKey,
   haltsKey,
   laneLimitsKey,
+  pastStateKey,
   pausedLanesKey,
   pendingKey,
   scheduleKey,
@@ -72,4 +74,18 @@ export function demandHalt(s: Server, base: Bytes): void {
 
 export function demandScheduler(s: Server, record: Bytes): void {
   s.demand("HSET", record);
+}
+
+/** For ending jobs, if the queue records lasting history. A user with the permission does not pay for finding out. */
+export function demandSnapshots(s: Server, base: Bytes): void {
+  if (!s.permits("COPY", pastStateKey(base)) && isRecording(s, base)) s.demand("COPY", pastStateKey(base));
+}
+
+export function demandStaging(s: Server, stage: Bytes): void {
+  s.demand("PEXPIRE", stage);
+}
+
+/** For making staged keys those of a job. */
+export function demandAdoption(s: Server, row: Bytes): void {
+  s.demand("RENAME", row);
 }

@@ -122,12 +122,14 @@ class Watch {
     const isAllowed = types.some((type) => {
       if (!type.includes("<")) return type === suffix;
       const name = nameIn(type, suffix);
+      // Snapshots are numbered by the transition that takes them, and their parts are named after the job's.
+      if (type === "past:job:<n>") return /^past:job:\d{16}(?::[a-z]+)?$/.test(suffix);
       // PUT numbers the jobs that have no alias.
       if (this.#command === "PUT" && /^de:%id:\d+$/.test(suffix)) return true;
       // A line's keys end with the line, or with the line and a lane.
       const [, line = "", lane = ""] = /^limited:(?:started|lanes|jobs):([^:]*:[^:]*)(?::(.*))?$/s.exec(suffix) ?? [];
       if (type === "limited:<part>" && this.#names.has(line)) return lane === "" || this.#names.has(lane);
-      return name !== undefined && (this.#names.has(name) || this.#names.has(name.replace(/^%of:/, "")));
+      return name !== undefined && (this.#names.has(name) || this.#names.has(name.replace(/^%(?:of|re):/, "")));
     });
     return isAllowed ? undefined : `${this.#command} touched ${key}, of which it was not given the name`;
   }
@@ -150,7 +152,7 @@ class Watch {
     if (command === "HMGET" && isRepeat) this.#add(values.filter((_, at) => REPEAT_FIELDS.has(rest[at] ?? "")));
     // A list of job IDs without separators.
     if (command === "HMGET" && isRepeat) this.#add(String(values[rest.indexOf("earlier")]).match(/.{14}/g) ?? []);
-    if ((command === "HMGET" || command === "HGET") && fits("job:<id>", suffix)) {
+    if ((command === "HMGET" || command === "HGET") && (fits("job:<id>", suffix) || fits("past:stage:<n>", suffix))) {
       this.#add(values.filter((_, at) => ROW_FIELDS.has(rest[at] ?? "")));
       // The name under which its alias finds its kept result, and its output.
       this.#add(["%rs:", "%op:"].map((prefix) => String(values[rest.indexOf("alias")]).replace(/^%id:/, prefix)));
@@ -237,5 +239,5 @@ function touchedBy(command: Command, parts: readonly Argument[]): string[] {
   const texts = parts.map(String);
   if (ALL_KEYS.has(command)) return texts;
   if (command === "XGROUP") return texts.slice(1, 2);
-  return command === "LMOVE" || command === "RENAME" ? texts.slice(0, 2) : texts.slice(0, 1);
+  return ["COPY", "LMOVE", "RENAME"].includes(command) ? texts.slice(0, 2) : texts.slice(0, 1);
 }

@@ -181,6 +181,18 @@ impl<'a> Server<'a> {
     /// Does nothing, because the server has checked the caller's ACL against the command as a whole.
     pub fn demand(&self, _command: Text<'a>, _key: Text<'a>) {}
 
+    /// Always true, for the same reason.
+    pub fn permits(&self, _command: Text<'a>, _key: Text<'a>) -> bool {
+        true
+    }
+
+    /// The used percentage of `maxmemory`, or 0 if there is none.
+    pub fn fullness(&self) -> i64 {
+        // SAFETY: the function takes no arguments, and only reads the server's counters.
+        let ratio = unsafe { raw::RedisModule_GetUsedMemoryRatio.unwrap()() };
+        (ratio * 100.0) as i64
+    }
+
     /// Whether this server speaks protocol 3. An operation has already compared that with the stored version.
     pub fn shared(&self) -> bool {
         fence::own().starts_with(b"echomq:3.")

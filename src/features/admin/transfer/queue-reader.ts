@@ -14,6 +14,7 @@ import { quote } from "../../../protocol/quote.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import { readEach } from "../../command/job-place.ts";
 import { keyPages, namePages } from "../../command/key-pages.ts";
+import { flatBytes, keySlices, MEMBERS_OF_SLICE, VALUES_OF_SLICE } from "../../command/key-slices.ts";
 import { readServerNow } from "../../command/server-clock.ts";
 import { type KeyKind, keyKind } from "../../doctor/key-kind.ts";
 import { fieldsOf, groupStates } from "../../stream/stream-group.ts";
@@ -27,10 +28,6 @@ export type QueuePart = (typeof QUEUE_PARTS)[number];
 
 /** Keys read per batch. */
 const KEYS_AT_ONCE = 100;
-
-/** Items per slice, by type. Members are short, but values may be large. */
-const MEMBERS_OF_SLICE = 1000;
-const VALUES_OF_SLICE = 100;
 
 /** Keys that describe connected clients, and caches. */
 const TRANSIENT: ReadonlySet<string> = new Set([
@@ -145,29 +142,9 @@ export class QueueReader {
 
   async *#slices(suffix: Bytes, valkey: string): AsyncGenerator<[RecordType, readonly Item[]]> {
     if (valkey === "stream") yield* this.#streamSlices(suffix);
-    else if (valkey === "hash") yield* this.#hashSlices(suffix);
-    else if (valkey === "list" || valkey === "zset") yield* this.#rankSlices(suffix, valkey);
+    else if (valkey === "hash" || valkey === "list" || valkey === "zset")
+      for await (const items of keySlices(this.#engine, this.#base + suffix, valkey)) yield [valkey, items];
     else for await (const page of namePages(this.#engine, this.#base + suffix, "set")) yield ["set", page];
-  }
-
-  async *#hashSlices(suffix: Bytes): AsyncGenerator<[RecordType, readonly Item[]]> {
-    let cursor = "0";
-    do {
-      const [next, pairs] = listOf(await this.#send("HSCAN", suffix, cursor, "COUNT", String(VALUES_OF_SLICE)));
-      cursor = bytesReply(next);
-      yield ["hash", flatBytes(pairs ?? [])];
-    } while (cursor !== "0");
-  }
-
-  async *#rankSlices(suffix: Bytes, type: "list" | "zset"): AsyncGenerator<[RecordType, readonly Item[]]> {
-    const size = type === "list" ? VALUES_OF_SLICE : MEMBERS_OF_SLICE;
-    for (let from = 0; ; from += size) {
-      const range = [String(from), String(from + size - 1)];
-      const request = type === "list" ? ["LRANGE", ...range] : ["ZRANGE", ...range, "WITHSCORES"];
-      const items = flatBytes(await this.#send(request[0] ?? "", suffix, ...request.slice(1)));
-      if (items.length > 0) yield [type, items];
-      if (items.length < (type === "list" ? size : 2 * size)) return;
-    }
   }
 
   async *#streamSlices(suffix: Bytes): AsyncGenerator<[RecordType, readonly Item[]]> {
@@ -227,11 +204,6 @@ const WHOLE: Readonly<
 /** Job indexes, lane rotation and cross-queue signals. */
 function partOf({ type, valkey }: KeyKind): QueuePart {
   return valkey === "zset" || type === "ring" || type === "flow:outbox" ? "places" : "records";
-}
-
-/** Flattens a reply into byte strings, since clients may return nested pairs. */
-function flatBytes(reply: Reply): Bytes[] {
-  return listOf(reply).flatMap((item) => (Array.isArray(item) ? flatBytes(item as Reply) : [bytesReply(item)]));
 }
 
 function unknownType(valkey: string): never {

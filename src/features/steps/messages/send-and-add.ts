@@ -12,7 +12,7 @@ import {
   ADMIT_LETTER_LANE,
 } from "../../../transition/spec-names.generated.ts";
 import { type AdmitBytesRow, admitArguments } from "../../command/admit-rows.ts";
-import { backlogFull } from "../../command/backlog-full.ts";
+import { backlogFull, historyFull } from "../../command/backlog-full.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { isJobId } from "../../deduplication/dedup-name.ts";
 import { COLLISIONS_MAX, idCollision } from "../../id/id-collision.ts";
@@ -77,6 +77,7 @@ export async function sendAndAdd(target: AddTarget, job: AdmitBytesRow, message:
   let row = withReceipt(job, message);
   for (let collisions = 1; ; collisions++) {
     const reply = await engine.act("SSTART", [base, pending], [...head, ...admitArguments([row])]);
+    if (reply === "history_full") throw historyFull(queue);
     if (reply === "queue_full") throw backlogFull(queue, undefined);
     if (reply === "lane_full") throw backlogFull(queue, textOf(row.values[row.shape.indexOf(ADMIT_LETTER_LANE)] ?? ""));
     if (reply !== "id_taken") return reply === "duplicate" ? reply : "sent";

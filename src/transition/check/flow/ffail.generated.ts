@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.FFAIL`. Returns the error, or an empty string. */
 export function checkFfail(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -19,5 +20,6 @@ export function checkFfail(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     keys[3] !== `${base}job:${args[3]}`
   )
     return "ERR EMQ.FFAIL keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.PARK`. Returns the error, or an empty string. */
 export function checkPark(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -19,5 +20,6 @@ export function checkPark(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   const base = keys[2];
   if (!s.base(base) || keys[0] !== `${base}active` || keys[1] !== `${base}job:${args[0]}`)
     return "ERR EMQ.PARK keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

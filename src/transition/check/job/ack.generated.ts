@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.ACK`. Returns the error, or an empty string. */
 export function checkAck(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -12,5 +13,6 @@ export function checkAck(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (!s.int(args[1], 0, 9007199254740991)) return "ERR EMQ.ACK bad argument token";
   const base = keys[0];
   if (!s.base(base) || keys[1] !== `${base}pending`) return "ERR EMQ.ACK keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

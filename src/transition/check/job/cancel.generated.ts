@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.CANCEL`. Returns the error, or an empty string. */
 export function checkCancel(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -16,5 +17,6 @@ export function checkCancel(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   const base = keys[2];
   if (!s.base(base) || keys[0] !== `${base}job:${args[0]}` || keys[1] !== `${base}active`)
     return "ERR EMQ.CANCEL keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

@@ -5,6 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { badEdit } from "../../logic/bullmq/step-syntax.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.EDIT`. Returns the error, or an empty string. */
 export function checkEdit(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -15,5 +16,6 @@ export function checkEdit(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (bad !== "") return `ERR EMQ.EDIT bad argument ${bad}`;
   const base = keys[0];
   if (!s.base(base) || keys[1] !== `${base}pending`) return "ERR EMQ.EDIT keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.NACK`. Returns the error, or an empty string. */
 export function checkNack(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -13,5 +14,6 @@ export function checkNack(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length > 3 && args[3] !== "retry" && args[3] !== "final") return "ERR EMQ.NACK bad argument mode";
   const base = keys[0];
   if (!s.base(base) || keys[1] !== `${base}pending`) return "ERR EMQ.NACK keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.OVERDUE`. Returns the error, or an empty string. */
 export function checkOverdue(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -14,5 +15,6 @@ export function checkOverdue(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length > 102) return "ERR EMQ.OVERDUE bad argument jobs";
   const base = keys[0];
   if (!s.base(base) || keys[1] !== `${base}deadlines`) return "ERR EMQ.OVERDUE keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.REMOVE`. Returns the error, or an empty string. */
 export function checkRemove(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -21,5 +22,6 @@ export function checkRemove(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     keys[4] !== `${base}dead`
   )
     return "ERR EMQ.REMOVE keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

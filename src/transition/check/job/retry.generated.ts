@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.RETRY`. Returns the error, or an empty string. */
 export function checkRetry(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -24,5 +25,6 @@ export function checkRetry(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     keys[3] !== `${base}job:${args[0]}`
   )
     return "ERR EMQ.RETRY keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

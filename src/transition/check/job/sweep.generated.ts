@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.SWEEP`. Returns the error, or an empty string. */
 export function checkSweep(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -22,5 +23,6 @@ export function checkSweep(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   const base = keys[3];
   if (!s.base(base) || keys[0] !== `${base}active` || keys[1] !== `${base}pending` || keys[2] !== `${base}dead`)
     return "ERR EMQ.SWEEP keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.TAKE`. Returns the error, or an empty string. */
 export function checkTake(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -14,5 +15,6 @@ export function checkTake(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length > 3 && !s.int(args[3], 0, 1000000)) return "ERR EMQ.TAKE bad argument concurrency";
   const base = keys[0];
   if (!s.base(base) || keys[1] !== `${base}pending`) return "ERR EMQ.TAKE keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

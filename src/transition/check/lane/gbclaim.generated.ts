@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.GBCLAIM`. Returns the error, or an empty string. */
 export function checkGbclaim(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -14,5 +15,6 @@ export function checkGbclaim(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   const base = keys[2];
   if (!s.base(base) || keys[0] !== `${base}ring` || keys[1] !== `${base}active`)
     return "ERR EMQ.GBCLAIM keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

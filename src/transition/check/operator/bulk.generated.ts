@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.BULK`. Returns the error, or an empty string. */
 export function checkBulk(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -13,5 +14,6 @@ export function checkBulk(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length > 102) return "ERR EMQ.BULK bad argument ids";
   const base = keys[1];
   if (!s.base(base) || keys[0] !== `${base}pending`) return "ERR EMQ.BULK keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

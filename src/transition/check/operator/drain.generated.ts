@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.DRAIN`. Returns the error, or an empty string. */
 export function checkDrain(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -18,5 +19,6 @@ export function checkDrain(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   for (let i = 2; i < keys.length; i += 1) {
     if (keys[i] !== `${base}schedule`) return "ERR EMQ.DRAIN keys do not match the wire-4 layout";
   }
+  demandSnapshots(s, base);
   return "";
 }

@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.REPAIR`. Returns the error, or an empty string. */
 export function checkRepair(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -32,5 +33,6 @@ export function checkRepair(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   for (let i = 2; i < keys.length; i += 1) {
     if (keys[i].indexOf(base) !== 0 || keys[i] === base) return "ERR EMQ.REPAIR keys do not match the wire-4 layout";
   }
+  demandSnapshots(s, base);
   return "";
 }

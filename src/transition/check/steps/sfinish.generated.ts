@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { demandSnapshots } from "../../store/permissions.ts";
 
 /** Validates the arguments and keys of `EMQ.SFINISH`. Returns the error, or an empty string. */
 export function checkSfinish(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
@@ -20,5 +21,6 @@ export function checkSfinish(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   const base = keys[1];
   if (!s.base(base) || keys[0] !== `${base}job:${args[0]}`)
     return "ERR EMQ.SFINISH keys do not match the wire-4 layout";
+  demandSnapshots(s, base);
   return "";
 }

@@ -11,13 +11,12 @@ export const META_PAUSED = 0;
 export const META_ORDER = 1;
 export const META_KEEP_COUNT = 2;
 export const META_KEEP_MS = 3;
-export const META_HISTORY = 4;
-export const META_EVENT_STREAM = 5;
-export const META_TENANCY = 6;
-export const META_CONCURRENCY = 7;
-export const META_RATE_MAX = 8;
-export const META_RATE_DURATION = 9;
-export const META_RATE_BURST = 10;
+export const META_EVENT_STREAM = 4;
+export const META_TENANCY = 5;
+export const META_CONCURRENCY = 6;
+export const META_RATE_MAX = 7;
+export const META_RATE_DURATION = 8;
+export const META_RATE_BURST = 9;
 
 /** Positions in the fields of a waiting job. Those of a feature are there only while it is in use. */
 export const WAITING_STATE = 0;
@@ -56,6 +55,8 @@ export interface Features {
   hasTokens: boolean;
   /** Whether "halts" is in use. */
   hasHalts: boolean;
+  /** Whether "lasting history" is in use. */
+  hasHistory: boolean;
   /** The fields and values of `meta` if it has lane defaults, caps or slot fairness. */
   tenancy: Bytes[] | false;
   /** The number of lanes on the ring. */

@@ -7,6 +7,7 @@ import type { Server } from "../../server.ts";
 import {
   countFeatureKeys,
   hasHaltsKey,
+  hasPastStateKey,
   hasRestKey,
   hasTokensKey,
   hasTtlKey,
@@ -16,7 +17,6 @@ import type { Features } from "../claim-state/features.generated.ts";
 import {
   META_CONCURRENCY,
   META_EVENT_STREAM,
-  META_HISTORY,
   META_KEEP_COUNT,
   META_KEEP_MS,
   META_ORDER,
@@ -40,7 +40,6 @@ function positionOf(field: Bytes): number {
   if (field === "concurrency") return META_CONCURRENCY;
   if (field === "tenancy") return META_TENANCY;
   if (field === "events_bytes") return META_EVENT_STREAM;
-  if (field === "history") return META_HISTORY;
   if (field === "keep_ms") return META_KEEP_MS;
   if (field === "keep_n") return META_KEEP_COUNT;
   if (field === "order") return META_ORDER;
@@ -53,7 +52,7 @@ function readMeta(s: Server, base: Bytes, features: Features, found: number): nu
   const stored = readAllSettings(s, base);
   const stop = stored.length;
   if (stop === 0) return found;
-  const meta: (Bytes | false)[] = [false, false, false, false, false, false, false, false, false, false, false];
+  const meta: (Bytes | false)[] = [false, false, false, false, false, false, false, false, false, false];
   for (let i = 0; i < stop; i += 2) {
     const position = positionOf(stored[i]);
     if (position >= 0) {
@@ -123,8 +122,12 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     features.hasTokens = true;
   }
   if (left >= 1 && hasHaltsKey(s, base)) {
+    left -= 1;
     features.hasHalts = true;
     features.restrictsClaims = true;
+  }
+  if (left >= 1 && hasPastStateKey(s, base)) {
+    features.hasHistory = true;
   }
 }
 
@@ -142,6 +145,7 @@ export function readFeatures(s: Server, base: Bytes): Features {
     hasCooldowns: false,
     hasTokens: false,
     hasHalts: false,
+    hasHistory: false,
     tenancy: false,
     lanes: 0,
     laneKeys: false,

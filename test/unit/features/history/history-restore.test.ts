@@ -21,7 +21,7 @@ function beforeRestore({ world: { connection } }: ReturnType<typeof readsFixture
   const act = connection.act.bind(connection);
   let isDue = true;
   connection.act = async (command, keys, args) => {
-    if (isDue && command === "HISTORY") {
+    if (isDue && command === "PASTRESTORE") {
       isDue = false;
       await action();
     }
@@ -161,7 +161,7 @@ it("refuses a parent and its child, also with force", async () => {
 
 it("the rules of a retry in memory apply, and their refusals write nothing", async () => {
   const { world, queue, id, ledger } = await setup("refunded");
-  const stop = failCalls(world.connection, "act", { error: new Error("written"), only: (name) => name === "HISTORY" });
+  const stop = failCalls(world.connection, "act", { error: new Error("written"), only: (name) => name.startsWith("PAST") });
   await expect(queue.retry(id)).rejects.toMatchObject({ code: "invalid_option", details: { reason: "over" } });
   await expect(queue.retry(id, { fromStep: "missing" })).rejects.toMatchObject({ code: "invalid_step" });
   await expect(queue.retry(id, { cleanUp: true })).rejects.toMatchObject({ code: "invalid_option" });

@@ -47,10 +47,10 @@ export type AdmitVerdict =
       readonly state: Bytes;
     }
   | {
-      /** A backlog cap has rejected the row. */
+      /** A backlog cap or the backlog of history has rejected the row. */
       readonly outcome: "backlog_full";
-      /** Whose cap it is. */
-      readonly scope: "lane" | "queue";
+      /** Whose cap it is. History rejects no call that has a time limit. */
+      readonly scope: "lane" | "queue" | "history";
     };
 
 function decodeAdmitVerdict(reply: Reply | undefined): AdmitVerdict {
@@ -67,7 +67,7 @@ function decodeAdmitVerdict(reply: Reply | undefined): AdmitVerdict {
     case 4:
       return { outcome: "replaced_finished", id: bytesReply(items[1]), state: bytesReply(items[2]) };
     case 5:
-      return { outcome: "backlog_full", scope: bytesReply(items[1]) as "lane" | "queue" };
+      return { outcome: "backlog_full", scope: bytesReply(items[1]) as "lane" | "queue" | "history" };
     default:
       throw unexpected(reply);
   }
