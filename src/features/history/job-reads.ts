@@ -6,6 +6,7 @@ import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { findRunInMemory } from "../command/kept-runs.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
+import { isJobId } from "../deduplication/dedup-name.ts";
 import { historyOf } from "./history.ts";
 import { HistoryReader } from "./history-reader.ts";
 import { withPastJobs } from "./history-view.ts";
@@ -33,8 +34,10 @@ export async function readJob<Found>(
   place: QueuePlace,
   idOrAlias: string,
   read: (engine: Engine, id: string) => Promise<Found>,
+  find = findRun,
 ): Promise<Found> {
-  const id = await findRun(place, idOrAlias);
+  // For a generated ID, it waits as long as a write does, so that calls reach the server in their order.
+  const id = await (isJobId(idOrAlias) ? idOrAlias : find(place, idOrAlias));
   const found = await read(place.engine, id);
   if (!isMissing(found) || id === PLACEHOLDER_ID || historyOf(place.engine) === undefined) return found;
   return await withPastJobs(place.engine, (view) => read(view, id));

@@ -9,12 +9,13 @@ import { expect, it } from "vitest";
 import { BLOCKED } from "./blocked-scenarios.ts";
 import { DEAD } from "./dead-scenarios.ts";
 import { commandsIn, openDesk } from "./desk.ts";
+import { HISTORY } from "./history-scenarios.ts";
 import { LOSSES } from "./loss-scenarios.ts";
 import { findSentences, HOLE } from "./sentences.ts";
 import { TOOLS } from "./tool-scenarios.ts";
 import { WAITS } from "./wait-scenarios.ts";
 
-const SCENARIOS = [...DEAD, ...BLOCKED, ...LOSSES, ...WAITS, ...TOOLS];
+const SCENARIOS = [...DEAD, ...BLOCKED, ...LOSSES, ...WAITS, ...TOOLS, ...HISTORY];
 let found: string[] | undefined;
 const sentences = () => (found ??= findSentences());
 

@@ -33,9 +33,10 @@ function openTerminal({ world, advance }: ReturnType<typeof problemFixture>) {
   const followed: string[] = [];
   /** Replaces members of the engine that commands get. */
   const server: Partial<Engine> = {};
+  const env: Record<string, string> = { ECHOMQ_URL: "valkey://store" };
   async function type(args: readonly string[], options: RunOptions = {}) {
     const { code, out, err } = await run(args, {
-      env: { ECHOMQ_URL: "valkey://store" },
+      env,
       openEngine: ({ logger }) => ({ ...lasting(world.connection, logger), ...server }),
       ...options,
     });
@@ -49,6 +50,7 @@ function openTerminal({ world, advance }: ReturnType<typeof problemFixture>) {
     printed,
     followed,
     server,
+    env,
     type,
     cli,
     status: () => cli("status", "--max-wait", "15m"),

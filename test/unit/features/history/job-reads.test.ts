@@ -54,7 +54,10 @@ describe.each(PLACES)("a job that is a %s", (place) => {
 
   it("reports its death", async () => {
     const { queue, id } = await setup("order", { isDown: true });
-    await expect(queue.result(id)).rejects.toMatchObject({ code: "job_failed", message: /no carrier/ });
+    await expect(queue.result(id)).rejects.toMatchObject({
+      code: "job_failed",
+      message: expect.stringContaining("no carrier"),
+    });
     expect((await queue.explain(id)).text).toContain("no carrier");
     expect((await Array.fromAsync(queue.watch(id))).at(-1)).toMatchObject({ type: "dead" });
   });
@@ -252,7 +255,7 @@ it("without the embedded engine, a read of history names the export condition", 
   const client = new QueueCore("shop", borrowed(withHistory(world.connection, history)));
   await expect(client.getJob(id)).rejects.toMatchObject({
     code: "unsupported",
-    message: /history.*echomq-no-embedded/,
+    message: expect.stringMatching(/history.*echomq-no-embedded/),
   });
 });
 
