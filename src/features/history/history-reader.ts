@@ -7,7 +7,7 @@
 
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import type { QueuePlace } from "../command/queue-keys.ts";
+import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import { type History, historyOf } from "./history.ts";
 import { hasHistory, openRows, type QueueRows } from "./history-link.ts";
 import type { PageLimits, RowFilter } from "./history-listing.ts";
@@ -68,7 +68,8 @@ export class HistoryReader {
 
   /** Returns the newest endings of a job or a `jobId` before a sequence number, newest first. */
   async endings(name: JobName, before: number, limits: PageLimits): Promise<PastJob[]> {
-    const { snapshots: waiting, hasMore } = await this.snapshots.find(name, limits.rows, { before });
+    const { snapshots, hasMore } = await this.snapshots.find(name, limits.rows, { before });
+    const waiting = snapshots.filter((_, at) => sizeOf(snapshots.slice(0, at)) < limits.bytes);
     const left = { rows: limits.rows - waiting.length, bytes: limits.bytes - sizeOf(waiting) };
     if (left.rows <= 0 || left.bytes <= 0) return waiting;
     const cursor = waiting.at(-1)?.sequence ?? before;
@@ -80,12 +81,16 @@ export class HistoryReader {
   /** Returns the number of each job's last ending, if it has one, and whether the job is in memory. */
   async locate(ids: readonly string[]): Promise<Map<string, { readonly last: number; readonly isInMemory: boolean }>> {
     if (ids.length === 0) return new Map();
-    const found = await Promise.all(ids.map(async (id) => ({ id, ...(await this.snapshots.find({ id }, 1)) })));
+    const { engine, queue } = this.#place;
+    const keys = new QueueKeys(queue);
+    const find = (id: string) =>
+      Promise.all([id, engine.command(["EXISTS", keys.row(id)]), this.snapshots.newestSequence(id)]);
+    const found = await Promise.all(ids.map(find));
     const saved = await (await this.rows())?.lastEndings(ids, Number.MAX_SAFE_INTEGER);
     return new Map(
-      found.flatMap(({ id, isLive, snapshots }) => {
-        const last = (snapshots[0] ?? saved?.get(id))?.sequence;
-        return last === undefined ? [] : [[id, { last, isInMemory: isLive }]];
+      found.flatMap(([id, exists, waiting]) => {
+        const last = waiting ?? saved?.get(id)?.sequence;
+        return last === undefined ? [] : [[id, { last, isInMemory: exists === 1 }]];
       }),
     );
   }
@@ -98,7 +103,7 @@ export class HistoryReader {
     // Rows are older than snapshots, so they come first when ascending.
     const early = isDescending ? undefined : await readRows();
     if (early !== undefined && !isEmpty(early)) return fromRows(early);
-    const jobs = await (isDescending ? this.snapshots.readBefore(cursor) : this.snapshots.readAfter(cursor));
+    const jobs = await this.snapshots[isDescending ? "readBefore" : "readAfter"](cursor, limits.rows);
     const waiting = { jobs, cursor: jobs.at(-1)?.sequence };
     if (isDescending) return jobs.length > 0 ? waiting : await readRows();
     const moved = await readRows();

@@ -18,7 +18,7 @@ import { isHistoryFull } from "../memory/history-backlog.ts";
 import { readServerMemory } from "../memory/server-memory.ts";
 import { stageSlices } from "./job-slices.ts";
 import type { PastJob } from "./past-job.ts";
-import { readSnapshots, type Snapshot, type SnapshotPage } from "./snapshot-reader.ts";
+import { parseEntry, readSnapshots, type Snapshot, type SnapshotPage } from "./snapshot-reader.ts";
 
 /** What a definition declares. */
 export interface HistoryPolicy {
@@ -149,13 +149,13 @@ export class SnapshotCommands {
    * Reads one page of whole snapshots after a sequence number, oldest first: up to 250, and about 2 MiB unless a single
    * one is larger. Only an empty page means that there are no more.
    */
-  async readAfter(sequence = 0): Promise<Snapshot[]> {
-    return await this.#readWaiting([`(${sequence}`, "+inf", "BYSCORE"]);
+  async readAfter(sequence = 0, most: number = PASTDROP_COUNT_MAX): Promise<Snapshot[]> {
+    return await this.#readWaiting([`(${sequence}`, "+inf", "BYSCORE"], most);
   }
 
   /** Like {@link readAfter}, but before a sequence number and newest first. */
-  async readBefore(sequence = Number.MAX_SAFE_INTEGER): Promise<Snapshot[]> {
-    return await this.#readWaiting([`(${sequence}`, "-inf", "BYSCORE", "REV"]);
+  async readBefore(sequence = Number.MAX_SAFE_INTEGER, most: number = PASTDROP_COUNT_MAX): Promise<Snapshot[]> {
+    return await this.#readWaiting([`(${sequence}`, "-inf", "BYSCORE", "REV"], most);
   }
 
   /**
@@ -169,14 +169,18 @@ export class SnapshotCommands {
     { before = Number.MAX_SAFE_INTEGER }: { readonly before?: number | undefined } = {},
   ): Promise<SnapshotPage & { readonly isLive: boolean }> {
     const { base } = this.#keys;
-    const prefix = `${"id" in name ? bytesOf(name.id) : aliasName(name.jobId)}\0`;
-    const range = [`(${prefix}${String(before).padStart(SEQUENCE_DIGITS, "0")}`, `[${prefix}`, "BYLEX", "REV"];
-    const list = async () => (await this.#range(pastNamesKey(base), range, most)).map((it) => it.slice(prefix.length));
+    const list = () => this.#entriesOf(name, most, before);
     const [exists, page] = await Promise.all([
       "id" in name && this.#engine.command(["EXISTS", this.#keys.row(name.id)]),
       readSnapshots(this.#engine, base, list),
     ]);
     return { ...page, isLive: exists === 1 };
+  }
+
+  /** Returns the number of a job's newest snapshot, without reading that. */
+  async newestSequence(id: string): Promise<number | undefined> {
+    const [entry] = await this.#entriesOf({ id }, 1, Number.MAX_SAFE_INTEGER);
+    return entry === undefined ? undefined : parseEntry(entry).sequence;
   }
 
   /**
@@ -212,10 +216,16 @@ export class SnapshotCommands {
     return Math.min(BACKLOG_BYTES_DEFAULT, Math.ceil(maxBytes * BACKLOG_SHARE_DEFAULT));
   }
 
-  async #readWaiting(range: readonly Bytes[]): Promise<Snapshot[]> {
+  async #readWaiting(range: readonly Bytes[], most: number): Promise<Snapshot[]> {
     const { base } = this.#keys;
-    const list = () => this.#range(pastWaitingKey(base), range, PASTDROP_COUNT_MAX);
+    const list = () => this.#range(pastWaitingKey(base), range, most);
     return (await readSnapshots(this.#engine, base, list)).snapshots;
+  }
+
+  async #entriesOf(name: JobName, most: number, before: number): Promise<Bytes[]> {
+    const prefix = `${"id" in name ? bytesOf(name.id) : aliasName(name.jobId)}\0`;
+    const range = [`(${prefix}${String(before).padStart(SEQUENCE_DIGITS, "0")}`, `[${prefix}`, "BYLEX", "REV"];
+    return (await this.#range(pastNamesKey(this.#keys.base), range, most)).map((entry) => entry.slice(prefix.length));
   }
 
   async #range(key: Bytes, range: readonly Bytes[], most: number): Promise<Bytes[]> {

@@ -73,7 +73,8 @@ function firstPage(entries: readonly Entry[]): readonly Entry[] {
   return entries;
 }
 
-function parseEntry(entry: Bytes): Entry {
+/** Decodes a member of `past:waiting`. */
+export function parseEntry(entry: Bytes): Entry {
   const [, sequence, sign, bytes, kind = "", time = "", id] = ENTRY.exec(entry) ?? [];
   if (id === undefined) throw unexpected(entry);
   return { entry, id, sequence: Number(sequence), bytes: Number(bytes), hasParts: sign === "+", kind, time };

@@ -1,7 +1,10 @@
 /** `retry` brings a job back from history once, and refuses where that could repeat or lose work. */
 
 import { describe, expect, it } from "vitest";
+import { rehearseRetry } from "../../../../src/features/history/history-restore.ts";
+import type { PastJob } from "../../../../src/features/history/past-job.ts";
 import { SnapshotCommands } from "../../../../src/features/history/snapshot-commands.ts";
+import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
 import { EchoMQError } from "../../../../src/index.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { PLACES, readsFixture } from "./reads-fixture.ts";
@@ -80,6 +83,31 @@ it("runs once if any reply is lost, and the caller tries again", async () => {
     await world.drain();
     expect(await queue.getEndings(id), `call ${at}`).toMatchObject([{ ending: "dead" }, { ending: "completed" }]);
   }
+});
+
+describe("after a crash between the restore and the retry", () => {
+  async function crashed() {
+    const fixture = await setup("order", { jobId: "o" });
+    const { world, id, queue } = fixture;
+    const job = await rehearseRetry(queue[CONTEXT], id, { state: "dead", skipFailedChildren: false });
+    expect(await new SnapshotCommands(world.connection, "shop").restore(job as PastJob, world.clock.now())).toBe(true);
+    return fixture;
+  }
+
+  it("another retry finishes the job", async () => {
+    const { world, id, queue, ledger } = await crashed();
+    expect(await queue.retry(id)).toBe("ok");
+    await world.drain();
+    expect([await queue.result(id), ledger]).toEqual(["parcel", ["charge"]]);
+  });
+
+  it("the job otherwise leaves memory without running, and frees its jobId", async () => {
+    const { world, id, queue, memory } = await crashed();
+    await world.advance("10m");
+    expect([await memory.getState(id), await memory.getState("o")]).toEqual(["absent", "absent"]);
+    expect(await queue.getEndings(id)).toMatchObject([{ ending: "dead" }]);
+    expect(await queue.retry(id)).toBe("ok");
+  });
 });
 
 describe("it needs force", () => {
@@ -161,7 +189,10 @@ it("refuses a parent and its child, also with force", async () => {
 
 it("the rules of a retry in memory apply, and their refusals write nothing", async () => {
   const { world, queue, id, ledger } = await setup("refunded");
-  const stop = failCalls(world.connection, "act", { error: new Error("written"), only: (name) => name.startsWith("PAST") });
+  const stop = failCalls(world.connection, "act", {
+    error: new Error("written"),
+    only: (name) => name.startsWith("PAST"),
+  });
   await expect(queue.retry(id)).rejects.toMatchObject({ code: "invalid_option", details: { reason: "over" } });
   await expect(queue.retry(id, { fromStep: "missing" })).rejects.toMatchObject({ code: "invalid_step" });
   await expect(queue.retry(id, { cleanUp: true })).rejects.toMatchObject({ code: "invalid_option" });

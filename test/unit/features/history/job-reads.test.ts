@@ -291,6 +291,32 @@ describe("getEndings", () => {
     ]);
   });
 
+  it("pages back through any number of them", { tags: "slow" }, async () => {
+    const { queue, run, archive } = readsFixture();
+    for (let n = 0; n < 130; n++) {
+      await run("run", { jobId: "o" }, n);
+      if (n === 9) await archive();
+    }
+    expect((await queue.getEndings("o")).map(({ job }) => job.data)).toEqual(
+      Array.from({ length: 100 }, (_, n) => n + 30),
+    );
+    const all: unknown[] = [];
+    for (let page = await queue.getEndings("o", { limit: 60 }); page.length > 0;) {
+      all.unshift(...page.map(({ job }) => job.data));
+      page = await queue.getEndings("o", { limit: 60, before: page[0]!.sequence });
+    }
+    expect(all).toEqual(Array.from({ length: 130 }, (_, n) => n));
+  });
+
+  it.each(PLACES)("ends a page of large ones early, in a %s", { tags: "slow" }, async (place) => {
+    const { queue, run, archive } = readsFixture();
+    for (let n = 0; n < 12; n++) await run("run", { jobId: "o" }, "x".repeat(1_000_000));
+    if (place === "row") await archive();
+    const page = await queue.getEndings("o");
+    expect(page).toHaveLength(9);
+    expect(await queue.getEndings("o", { before: page[0]!.sequence })).toHaveLength(3);
+  });
+
   it("refuses bad options", async () => {
     const { queue } = readsFixture();
     for (const options of [{ limit: 0 }, { limit: 101 }, { before: -1 }])
