@@ -6,12 +6,11 @@ import { assertIdOrJobId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
 import type { JobPlace } from "../command/job-place.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
-import { isJobId } from "../deduplication/dedup-name.ts";
 import { type JobReader, type StoredJob, storedJob } from "../job/job.ts";
 import { FROM_HISTORY_FIELD } from "../job/job-marks.ts";
 import { lineText } from "../job/log-entries.ts";
 import { readSteps, type StepInfo } from "../steps/reading.ts";
-import { HistoryReader } from "./history-reader.ts";
+import { HistoryReader, jobNameOf } from "./history-reader.ts";
 import { HistoryView } from "./history-view.ts";
 import type { EndingKind, PastJob } from "./past-job.ts";
 
@@ -54,9 +53,8 @@ export async function readEndings(
   assertIdOrJobId(idOrAlias);
   const reader = await HistoryReader.required(source);
   if (reader === undefined) return [];
-  const name = isJobId(idOrAlias) ? { id: idOrAlias } : { jobId: String(idOrAlias) };
   const endings: Ending[] = [];
-  for (const past of await reader.endings(name, before, { rows: limit, bytes: PAGE_BYTES })) {
+  for (const past of await reader.endings(jobNameOf(idOrAlias), before, { rows: limit, bytes: PAGE_BYTES })) {
     // A scratch store holds one ending of a job.
     await using view = new HistoryView(source.engine, reader.history);
     await view.show(source.queue, past);

@@ -8,6 +8,7 @@
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
+import { isJobId } from "../deduplication/dedup-name.ts";
 import { type History, historyOf } from "./history.ts";
 import { hasHistory, openRows, type QueueRows } from "./history-link.ts";
 import type { PageLimits, RowFilter } from "./history-listing.ts";
@@ -83,14 +84,15 @@ export class HistoryReader {
     if (ids.length === 0) return new Map();
     const { engine, queue } = this.#place;
     const keys = new QueueKeys(queue);
-    const find = (id: string) =>
-      Promise.all([id, engine.command(["EXISTS", keys.row(id)]), this.snapshots.newestSequence(id)]);
-    const found = await Promise.all(ids.map(find));
+    const [exists, waiting] = await Promise.all([
+      Promise.all(ids.map((id) => engine.command(["EXISTS", keys.row(id)]))),
+      Promise.all(ids.map((id) => this.snapshots.newestSequence(id))),
+    ]);
     const saved = await (await this.rows())?.lastEndings(ids, Number.MAX_SAFE_INTEGER);
     return new Map(
-      found.flatMap(([id, exists, waiting]) => {
-        const last = waiting ?? saved?.get(id)?.sequence;
-        return last === undefined ? [] : [[id, { last, isInMemory: exists === 1 }]];
+      ids.flatMap((id, at) => {
+        const last = waiting[at] ?? saved?.get(id)?.sequence;
+        return last === undefined ? [] : [[id, { last, isInMemory: exists[at] === 1 }]];
       }),
     );
   }
@@ -109,6 +111,11 @@ export class HistoryReader {
     const moved = await readRows();
     return isEmpty(moved) ? waiting : fromRows(moved);
   }
+}
+
+/** A `jobId` can be given as an integer. */
+export function jobNameOf(idOrAlias: string | number): JobName {
+  return isJobId(idOrAlias) ? { id: idOrAlias } : { jobId: String(idOrAlias) };
 }
 
 /** Whether the queue has history that this client does not read. */

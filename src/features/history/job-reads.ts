@@ -8,14 +8,14 @@ import { findRunInMemory } from "../command/kept-runs.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
 import { isJobId } from "../deduplication/dedup-name.ts";
 import { historyOf } from "./history.ts";
-import { HistoryReader } from "./history-reader.ts";
+import { HistoryReader, jobNameOf } from "./history-reader.ts";
 import { withPastJobs } from "./history-view.ts";
 
 /** Returns the ID of the job that holds a `jobId`, or else of its run that ended last. An ID is returned as it is. */
 export async function findRun(place: QueuePlace, idOrAlias: string): Promise<string> {
   const holder = await findId(new Jobs(place.engine), place.queue, idOrAlias);
   if (holder !== PLACEHOLDER_ID || holder === idOrAlias) return holder;
-  const last = await HistoryReader.of(place)?.last({ jobId: String(idOrAlias) });
+  const last = await HistoryReader.of(place)?.last(jobNameOf(idOrAlias));
   return typeof last === "object" ? last.id : PLACEHOLDER_ID;
 }
 

@@ -112,9 +112,9 @@ it("endings lists and pages", async () => {
     expect.stringContaining(ids[1]!),
   ]);
   expect((await cli("endings o --limit 1")).out).toBe(`${second}\n`);
-  expect(JSON.parse((await cli(`endings o --before ${second!.split(" ")[0]} --json`)).out).endings).toMatchObject([
-    { ending: "dead", job: { id: ids[0] }, steps: [{ result: 30 }, {}], logs: ["charged"] },
-  ]);
+  expect(JSON.parse((await cli(`endings o --before ${second!.split(" ")[0]} --json`)).out)).toMatchObject({
+    endings: [{ ending: "dead", job: { id: ids[0] }, steps: [{ result: 30 }, {}], logs: ["charged"] }],
+  });
   expect(await cli("endings other")).toMatchObject({ code: 1, out: "history has no ending of other\n" });
 });
 

@@ -15,7 +15,7 @@ function setup(policy = {}) {
   onTestFinished(() => exporter.stop());
   const samples = (text: string) =>
     Object.fromEntries(
-      text.matchAll(/^echomq_queue_history_(\w+)\{.*\} (\S+)$/gm).map(([, name, n]) => [name, Number(n)]),
+      text.matchAll(/^echomq_queue_history_(\w+)\{.*\} (\S+)$/gm).map(([, name, n]) => [name!, Number(n)] as const),
     );
   return {
     ...fixture,

@@ -6,7 +6,7 @@ import { withHistory } from "../../../../src/features/history/history.ts";
 import { readAtEnding } from "../../../../src/features/history/history-endings.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
-import { checkReplay, FlowProducer, Queue } from "../../../../src/index.ts";
+import { checkReplay, type EchoMQError, FlowProducer, Queue } from "../../../../src/index.ts";
 import { openMemory } from "../../../../src/runtime/connection/no-embedded-engines.ts";
 import { openHistory } from "../../../../src/runtime/history/open-history.ts";
 import { lasting } from "../../cli/store.ts";
@@ -196,7 +196,7 @@ describe("without its database", () => {
     const { world, cutOff, queue, run, archive } = readsFixture();
     const id = await run("run", { delay: "1h" });
     const client = cutOff();
-    const waits = [client, queue].map((each) => each.result(id).catch(({ code }) => code));
+    const waits = [client, queue].map((each) => each.result(id).catch(({ code }: EchoMQError) => code));
     const watch = Array.fromAsync(client.watch(id));
     await world.advance(10);
     await queue.cancel(id);

@@ -22,7 +22,8 @@ function setup(options: Partial<HttpApiOptions> = {}) {
     };
     const response = await api.fetch(new Request(`http://localhost/queues/shop/jobs/${path}`, post));
     const text = await response.text();
-    return { status: response.status, ...(text.startsWith("{") ? JSON.parse(text) : { text }) };
+    const json = (text.startsWith("{") ? JSON.parse(text) : {}) as { endings: { sequence: number }[] };
+    return { ...json, status: response.status, text };
   }
   return { ...fixture, call };
 }
@@ -40,7 +41,7 @@ it("reads and watches a past job, and pages through its endings", async () => {
     { ending: "dead", job: { id: first } },
     { ending: "completed", job: { result: 7 } },
   ]);
-  expect((await call(`o/endings?before=${endings[1].sequence}`)).endings).toEqual([endings[0]]);
+  expect((await call(`o/endings?before=${endings[1]!.sequence}`)).endings).toEqual([endings[0]]);
   for (const path of ["o/endings?before=0", "o/endings?before=x", "o/endings?before=1&before=2", "o?before=1"])
     expect(await call(path), path).toMatchObject({ status: 400 });
 });
