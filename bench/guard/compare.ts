@@ -19,7 +19,7 @@ interface GuardLine {
  * have no margin.
  */
 const MARGINS = [
-  { kind: /instructions|^workers-|^workflows-/, margin: 0.05 },
+  { kind: /instructions|^history-|^workers-|^workflows-/, margin: 0.05 },
   // Native bulk calls need so few commands per job that one health check would exceed any share of them.
   { kind: / (?:single|add|backlog) \w+: commands/, margin: 0.05, leastChange: 0.01 },
   { kind: /processor time|server time/, margin: 0.35 },

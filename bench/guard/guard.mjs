@@ -17,6 +17,7 @@ import { compare, countReliably, guardTable, isWithinBaseline } from "./compare.
 import { featureCosts } from "./feature-costs.mjs";
 import { footprintCosts } from "./footprint-costs.mjs";
 import { growthCosts } from "./growth-costs.mjs";
+import { HISTORY_ROWS, historyCosts } from "./history-costs.mjs";
 import { roundTripCosts } from "./round-trip-costs.mjs";
 import { WORKER_ROWS, workerCosts } from "./worker-costs.mjs";
 import { WORKFLOW_ROWS, workflowCosts } from "./workflow-costs.mjs";
@@ -75,10 +76,10 @@ async function countCosts(options, baseline) {
 
 /**
  * Runs no timed rounds, so a busy machine gives the same figures. A row is a feature, `footprint`, `growth`, `network`,
- * `workers`, `workflows`, or one of the rows that make up the last two.
+ * `history`, `workers`, `workflows`, or one of the rows that make up the last three.
  */
 async function countOnce({ column, row }, countsInstructions) {
-  const names = row?.filter((name) => !/^(?:growth$|network$|footprint$|workers|workflows)/.test(name));
+  const names = row?.filter((name) => !/^(?:growth$|network$|footprint$|history|workers|workflows)/.test(name));
   const chosen = (rows, group) =>
     Object.keys(rows).filter((name) => row?.some((one) => [name, group].includes(one)) ?? true);
   // The footprint mostly waits, so it runs beside the features.
@@ -92,8 +93,11 @@ async function countOnce({ column, row }, countsInstructions) {
     ...((row?.includes("growth") ?? true) && (await growthCosts())),
     ...((row?.includes("network") ?? true) && (await roundTripCosts())),
     ...(await workerCosts(chosen(WORKER_ROWS, "workers"), { countsInstructions })),
-    // Valgrind would add half a minute, so a whole run counts only their calls and commands.
+    // Valgrind would add a minute, so a whole run counts only the calls and commands of the last two parts.
     ...(await workflowCosts(chosen(WORKFLOW_ROWS, "workflows"), {
+      countsInstructions: countsInstructions && row !== undefined,
+    })),
+    ...(await historyCosts(chosen(HISTORY_ROWS, "history"), {
       countsInstructions: countsInstructions && row !== undefined,
     })),
   };
