@@ -41,8 +41,14 @@ const TRANSIENT: ReadonlySet<string> = new Set([
 
 /** Transient keys are not exported and do not make a queue non-empty. */
 export function isTransient(suffix: Bytes): boolean {
-  return TRANSIENT.has(suffix) || suffix.startsWith(ACTION_PREFIX);
+  return TRANSIENT.has(suffix) || suffix.startsWith(ACTION_PREFIX) || suffix.startsWith("past:stage:");
 }
+
+/**
+ * The fields of `past:state` that belong to one store. Without the link, a copy cannot write into the history of its
+ * original. After a move, the operator attaches it.
+ */
+const UNEXPORTED_NOTES: ReadonlySet<string> = new Set(["link", "leader", "until"]);
 
 /** Reads the keys of one queue. */
 export class QueueReader {
@@ -105,7 +111,8 @@ export class QueueReader {
       if (end === -2) continue;
       const expiresAt = end < 0 ? undefined : end;
       if (small !== undefined) {
-        if (small.length > 0) yield { suffix, type: valkey as RecordType, items: small, isFirst: true, expiresAt };
+        const items = suffix === "past:state" ? exportedNotes(small) : small;
+        if (items.length > 0) yield { suffix, type: valkey as RecordType, items, isFirst: true, expiresAt };
         continue;
       }
       let isFirst = true;
@@ -204,6 +211,10 @@ const WHOLE: Readonly<
 /** Job indexes, lane rotation and cross-queue signals. */
 function partOf({ type, valkey }: KeyKind): QueuePart {
   return valkey === "zset" || type === "ring" || type === "flow:outbox" ? "places" : "records";
+}
+
+function exportedNotes(pairs: readonly Item[]): Item[] {
+  return pairs.filter((_, at) => !UNEXPORTED_NOTES.has(String(pairs[at - (at % 2)])));
 }
 
 function unknownType(valkey: string): never {
