@@ -23,6 +23,7 @@ import { readText } from "../../project/tidy/repository.ts";
 import { accessHeadings, PASSWORD, rulesWith } from "../../servers/integration/connection/access-lines.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { SILENT } from "../../support/silent-logger.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
 
 const server = useServer({ tcp: true });
@@ -552,6 +553,64 @@ describe("streams", () => {
       expect(await server().command("XLEN", "emq:{mail}:stream:events")).toBeGreaterThan(3);
     },
   );
+});
+
+describe("lasting history", () => {
+  const mail = defineQueue("mail", { jobs: { done: {}, fails: {} }, workflows: { waits: {} }, history: { age: "1d" } });
+  const withHistory = (user: string, folder: string) => ({ ...as(user), history: `sqlite:${folder}/history.db` });
+
+  sentence(
+    "They let workers and operators record endings and archive them, and operators retry past jobs",
+    ["Lasting history"],
+    async () => {
+      const folder = tempFolder();
+      const [operator, reader] = ["operator", "reader"].map((user) =>
+        closing(new Queue(mail, withHistory(user, folder))),
+      );
+      const producer = closing(new Queue(mail, { ...as("producer"), history: false }));
+      const { id: cancelled } = await producer.add("done", 1, { delay: "1h" });
+      await operator!.cancel(cancelled);
+      const handlers = { done: HANDLERS["done"]!, fails: HANDLERS["fails"]!, waits: HANDLERS["runs a step"]! };
+      const options = { ...withHistory("worker", folder), attempts: 1, removeOnFail: true };
+      const worker = closing(new Worker(mail, handlers, options)).on("failed", () => {});
+      const failed = (await producer.add("fails", "x".repeat(300_000), { tags: ["t"], jobId: "f" })).id;
+      const [done, stepping] = [(await producer.add("done", 1)).id, (await producer.add("waits", 1)).id];
+      await reaches(reader!, stepping, "active");
+      await operator!.cancel(stepping);
+      const endings = async (id: string) => (await reader!.getEndings(id)).map(({ ending }) => ending).join();
+      await until(async () => (await Promise.all([done, failed, stepping].map(endings))).every(Boolean));
+      await until(async () => (await server().command("EXISTS", "emq:{mail}:past:waiting")) === 0);
+      expect(await operator!.retry(failed)).toBe("ok");
+      await until(async () => (await endings(failed)) === "dead,dead");
+      await worker.close();
+      expect(await operator!.eraseHistory({ id: cancelled })).toBe(1);
+    },
+  );
+
+  sentence(
+    "A producer that cancels or removes jobs ends them",
+    ["Replacing jobs", "Waiting for results", "Lasting history", "Cancelling with history"],
+    async (admin) => {
+      const producer = closing(new Queue(mail, { ...as("producer"), history: false }));
+      for (const place of PLACES) {
+        const { id } = await producer.add("done", 1, place);
+        await admin.log(id, "a line");
+        await producer.cancel(id);
+      }
+      expect(await server().command("ZCARD", "emq:{mail}:past:waiting")).toBe(PLACES.length);
+    },
+  );
+
+  it("a worker without the rule claims nothing", async () => {
+    await server().command("FLUSHALL");
+    for (const rule of rulesWith([])) await server().command(...rule);
+    const admin = closing(new Queue(mail, { ...as("default"), history: false }));
+    const { id } = await admin.add("done", 1);
+    const { promise, resolve } = Promise.withResolvers();
+    workerOf("worker").on("error", resolve);
+    expect(await promise).toMatchObject({ code: "permission", message: expect.stringContaining("COPY") });
+    expect(await admin.getState(id)).toBe("pending");
+  });
 });
 
 describe("a worker does without an optional command", () => {

@@ -1,8 +1,10 @@
 /** BullMQ's classes and EchoMQ's own on one queue. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { SnapshotCommands } from "../../../src/features/history/snapshot-commands.ts";
 import { FlowProducer, Queue, Worker } from "../../../src/index.ts";
 import { createBackend } from "../../../src/integrations/bullmq/index.ts";
+import { connect } from "../../../src/runtime/connection/connect.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { Application, connectionTo, emitted, take } from "./application.ts";
 
@@ -38,6 +40,27 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     worker(({ name }) => ({ ran: [...ran, name], count: ran.push(name) }));
     expect(await result).toEqual({ ran: ["leaf", "root"], count: 2 });
     expect(await job.getState()).toBe("completed");
+  });
+
+  it("lasting history records what a BullMQ worker ends, and its full backlog refuses a BullMQ producer", async () => {
+    const { app, queue, connection } = open("history");
+    const lease = connect(connection);
+    onTestFinished(() => lease.release());
+    const snapshots = new SnapshotCommands(lease.engine, queue.name);
+    await snapshots.declare({ ageMs: Infinity, isRequired: true, maxBacklogBytes: 2500 });
+    await (await app.queue.add("removed", {})).remove();
+    await app.queue.addBulk(["done", "fails"].map((name) => ({ name, data: {}, opts: { removeOnComplete: true } })));
+    const worker = app.worker(async ({ name }) => (name === "done" ? 7 : Promise.reject(new Error("no"))));
+    await emitted(worker, "failed");
+    const endings = (await snapshots.readAfter()).map(({ ending, fields }) => [ending, fields.get("result")]);
+    expect(endings).toEqual([
+      ["removed", undefined],
+      ["completed", "7"],
+      ["dead", undefined],
+    ]);
+    await expect(app.queue.add("more", {})).rejects.toThrow(/history/);
+    await app.queue.upsertJobScheduler("hourly", { pattern: "0 0 1 1 *" });
+    expect(await app.queue.getDelayedCount()).toBe(1);
   });
 
   it("EchoMQ reads the stack of each attempt that failed on a BullMQ worker", async () => {

@@ -43,8 +43,9 @@ export function programs(count: number, steps: number): Program[] {
 
 const WORKFLOW_COMMANDS: readonly Verb[] = ["SSAVE", "SPARK", "SSEND", "SRESET", "SRESUME", "SREWIND", "SSTART"];
 const SETTINGS: readonly Verb[] = ["LIMITS", "QPAUSE", "GPAUSE", "GRATE", "GLIMIT", "GORDER", "GDEFAULTS", "GCAP"];
+const HISTORY_COMMANDS: readonly Verb[] = ["PASTDROP", "PASTNOTE", "PASTPOLICY", "PASTRESTORE", "PASTSTAGE"];
 /** The commands that the latest release lacks. */
-const NEW_COMMANDS: readonly Verb[] = ["BULK", "HALT", "PLAINJOBS"];
+const NEW_COMMANDS: readonly Verb[] = ["BULK", "HALT", "PLAINJOBS", ...HISTORY_COMMANDS];
 const SETTING_KEYS = ["meta", "paused", "glimit"].map((type) => BASE + type);
 
 export function sourceOf({ seed, isDamaged, bullMqShare }: Program): CommandSource {

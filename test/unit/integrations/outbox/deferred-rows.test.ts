@@ -1,6 +1,7 @@
 /** Rows that a backlog cap has no room for wait in the table, and are later enqueued once and in order. */
 
 import { expect, it } from "vitest";
+import { SnapshotCommands } from "../../../../src/features/history/snapshot-commands.ts";
 import { failDeletes, outboxFixture } from "./outbox-fixture.ts";
 
 const lane = "café 'full'";
@@ -101,4 +102,20 @@ it("runs each job once if the first cap is set while a slow relay is sending the
   const runs = work("a");
   await world.advance(2000);
   expect(runs.filter((data) => data !== 0)).toEqual([1, 2, 3, 4]);
+});
+
+it("keeps rows while the backlog of history is full, and relays them in order afterwards", async () => {
+  const { world, add, start, work } = outboxFixture();
+  const [queue, snapshots] = [world.queue("a"), new SnapshotCommands(world.engine, "a")];
+  await snapshots.declare({ ageMs: Infinity, isRequired: true, maxBacklogBytes: 1 });
+  await queue.cancel((await queue.add("job", 0)).id);
+  add("a", [1, 2]);
+  const { relay } = start();
+  await world.advance(5000);
+  expect([await queue.count(), await relay.stats()]).toMatchObject([0, { pending: 2, failed: 0 }]);
+  await snapshots.turnOff();
+  add("a", [3]);
+  const runs = work("a");
+  await world.advance(1500);
+  expect(runs).toEqual([1, 2, 3]);
 });
