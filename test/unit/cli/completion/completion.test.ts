@@ -32,6 +32,7 @@ describe("completion bash", () => {
       "--url",
       "--wire-version",
       "--json",
+      "--history",
       "--tls-ca",
       "--tls-cert",
       "--tls-key",
