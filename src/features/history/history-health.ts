@@ -25,7 +25,9 @@ export interface HistoryHealth {
 
 /** Returns `undefined` for a queue that has never had history, which costs one command. */
 export async function readHistoryHealth({ engine, queue }: QueuePlace): Promise<HistoryHealth | undefined> {
-  const status = await new SnapshotCommands(engine, queue).status();
+  const commands = new SnapshotCommands(engine, queue);
+  if (!(await commands.hasState())) return undefined;
+  const status = await commands.status();
   const { now, oldestAt = now, waitingCount, waitingBytes, isFull, missedCount, gap } = status;
   const isRecording = status.policy !== undefined;
   if (!isRecording && waitingCount === 0 && gap === undefined) return undefined;

@@ -48,7 +48,7 @@ export class HistoryReader {
 
   /** Whether the queue has history, or has had it. */
   async isInUse(): Promise<boolean> {
-    return this.history.isDeclared || hasHistory(await this.snapshots.status());
+    return this.history.isDeclared || (await isKnownToServer(this.snapshots));
   }
 
   /** Returns `undefined` while the queue has no rows. */
@@ -59,6 +59,7 @@ export class HistoryReader {
 
   /** Returns the last ending of a job or a `jobId`. For a job that is in memory, it needs no database. */
   async last(name: JobName): Promise<PastJob | "in-memory" | undefined> {
+    if (!this.history.isDeclared && !(await this.snapshots.hasState())) return undefined;
     const [{ isLive, snapshots }, status] = await Promise.all([this.snapshots.find(name, 1), this.snapshots.status()]);
     if (isLive) return "in-memory";
     // A client that lacks its database would otherwise work until the archiver comes, and seem to fail at random.
@@ -120,7 +121,7 @@ export function jobNameOf(idOrAlias: string | number): JobName {
 
 /** Whether the queue has history that this client does not read. */
 export async function isUnsearched({ engine, queue }: QueuePlace): Promise<boolean> {
-  return historyOf(engine) === undefined && hasHistory(await new SnapshotCommands(engine, queue).status());
+  return historyOf(engine) === undefined && (await isKnownToServer(new SnapshotCommands(engine, queue)));
 }
 
 /** The stored size of some endings, in bytes. */
@@ -131,6 +132,10 @@ export function sizeOf(jobs: readonly PastJob[]): number {
     for (const { items } of sideKeys) for (const item of items) bytes += String(item).length;
   }
   return bytes;
+}
+
+async function isKnownToServer(snapshots: SnapshotCommands): Promise<boolean> {
+  return (await snapshots.hasState()) && hasHistory(await snapshots.status());
 }
 
 function isEmpty({ jobs, cursor }: RowPage): boolean {

@@ -74,6 +74,11 @@ export class SnapshotCommands {
     this.#keys = new QueueKeys(queue);
   }
 
+  /** `false` for a queue that has never had history. It is one command, which every ACL rule allows. */
+  async hasState(): Promise<boolean> {
+    return (await this.#engine.command(["EXISTS", pastStateKey(this.#keys.base)])) === 1;
+  }
+
   /** Only reads, with plain commands. */
   async status(): Promise<HistoryStatus> {
     const { base } = this.#keys;

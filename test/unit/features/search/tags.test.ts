@@ -256,8 +256,8 @@ describe("a call by tag", () => {
   it("runs as many commands beside 2,000 other jobs as beside 10", async () => {
     const costs = await costOf(10);
     expect(await costOf(2000)).toEqual(costs);
-    // Three of them ask whether the queue has history, because a store in memory always has a database.
-    expect(costs[0]).toBe(7);
+    // One of them asks whether the queue has history, because a store in memory always has a database.
+    expect(costs[0]).toBe(5);
   });
 });
 
