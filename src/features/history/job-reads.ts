@@ -21,6 +21,7 @@ export async function findRun(place: QueuePlace, idOrAlias: string): Promise<str
 
 /** Like {@link findRun}, for reports, which also find a kept workflow that history does not have. */
 export async function findReportedRun(place: QueuePlace, idOrAlias: string): Promise<string> {
+  if (isJobId(idOrAlias)) return idOrAlias;
   const id = historyOf(place.engine) === undefined ? PLACEHOLDER_ID : await findRun(place, idOrAlias);
   return id === PLACEHOLDER_ID ? await findRunInMemory(place.engine, place.queue, idOrAlias) : id;
 }
@@ -34,10 +35,9 @@ export async function readJob<Found>(
   place: QueuePlace,
   idOrAlias: string,
   read: (engine: Engine, id: string) => Promise<Found>,
-  find = findRun,
 ): Promise<Found> {
   // For a generated ID, it waits as long as a write does, so that calls reach the server in their order.
-  const id = await (isJobId(idOrAlias) ? idOrAlias : find(place, idOrAlias));
+  const id = await (isJobId(idOrAlias) ? idOrAlias : findRun(place, idOrAlias));
   const found = await read(place.engine, id);
   if (!isMissing(found) || id === PLACEHOLDER_ID || historyOf(place.engine) === undefined) return found;
   return await withPastJobs(place.engine, (view) => read(view, id));
