@@ -416,10 +416,10 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   HALT: { enum: [1] },
   LIMITS: { enum: [1] },
   OBLITERATE: { enum: [0, 1] },
-  PASTDROP: { enum: [1, 0] },
+  PASTDROP: { enum: [0, 1] },
   PASTNOTE: { type: "string" },
-  PASTPOLICY: { enum: [1, 0] },
-  PASTRESTORE: { enum: [1, 0] },
+  PASTPOLICY: { enum: [0, 1] },
+  PASTRESTORE: { enum: [0, 1] },
   PASTSTAGE: { enum: [1] },
   PLAINJOBS: {
     type: "array",

@@ -7,7 +7,7 @@ import { entries, noteOf, produce, REFUSED, turnOn } from "../snapshot-world.ts"
 export const pastpolicyScenarios: readonly ScenarioDraft[] = [
   {
     name: "pastpolicy_if_absent",
-    contract: "`if_absent` stores a first policy, but neither replaces one nor undoes turning history off.",
+    contract: "With `if_absent`, it stores a first policy, but neither replaces one nor undoes turning history off.",
     async run(t) {
       const declare = (when: string, bound: string) => t.act("PASTPOLICY", [when, bound, "1", "5000"]);
       same([await declare("if_absent", "7"), await declare("if_absent", "8")], [1, 0], "the replies");

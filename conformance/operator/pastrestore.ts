@@ -49,7 +49,7 @@ export const pastrestoreScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "pastrestore_release",
-    contract: "`release` deletes a restored job without a snapshot and allows another restore, unless it was retried.",
+    contract: "A release deletes a restored job without a snapshot and allows another restore, unless it was retried.",
     async run(t) {
       await turnOn(t);
       const id = t.id();

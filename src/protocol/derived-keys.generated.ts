@@ -1620,7 +1620,6 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "gexempt",
     "gheld",
     "gimplicit",
-    "gindex:tags",
     "ginherited",
     "glimit",
     "gordered",

@@ -4317,7 +4317,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "flow:outbox",
       "g:<group>:pending",
       "gactive",
-      "gindex:tags",
       "gordered",
       "job:<id>",
       "job:<id>:children",

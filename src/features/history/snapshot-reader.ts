@@ -9,8 +9,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NO_REASON, REMOVED_ERROR } from "../../protocol/shared-values.ts";
 import { recordedDeath, stopError } from "../../transition/store/facts.ts";
-import { SNAPSHOT_PARTS, typeOfPart } from "../../transition/store/history/snapshot-parts.ts";
-import { jobPartKey, snapshotKey } from "../../transition/store/keys.ts";
+import { jobPartKey, SNAPSHOT_PARTS, snapshotKey, typeOfPart } from "../../transition/store/keys.ts";
 import type { KeyRecord } from "../admin/transfer/export-line.ts";
 import { bytesReply, pairsOf, unexpected } from "../command/command-reply.ts";
 import { keySlices } from "../command/key-slices.ts";
@@ -82,7 +81,7 @@ export function parseEntry(entry: Bytes): Entry {
 
 type Keys = Pick<PastJob, "fields" | "sideKeys">;
 
-/** Resolves to `undefined` if the snapshot is gone. Its hash is read last, which shows that the rest was still there. */
+/** Resolves to `undefined` if the snapshot is gone. Its hash is read last, to show that the rest was still there. */
 async function readKeys(engine: Engine, base: Bytes, entry: Entry): Promise<Keys | undefined> {
   const key = snapshotKey(base, String(entry.sequence));
   const parts = entry.hasParts ? await Promise.all(SNAPSHOT_PARTS.map((part) => readPart(engine, key, part))) : [];

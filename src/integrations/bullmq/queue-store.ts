@@ -202,7 +202,8 @@ export class QueueStore {
     return call.outcomes.then((outcomes) => {
       const reply = outcomes[index] ?? "";
       if (typeof reply === "string") return ["ok", reply, steps[3] ?? ""];
-      if (reply[0] === "history_full") throw historyFull(this.name);
+      const [verdict] = reply;
+      if (verdict === "history_full") throw historyFull(this.name);
       return reply;
     });
   }

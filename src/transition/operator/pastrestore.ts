@@ -11,12 +11,12 @@ import { erase } from "../logic/remove/erase.ts";
 import { PASTRESTORE_ARG, PASTRESTORE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { addToFinished, expireAfter, typeCheckExpiry, typeCheckFinished } from "../store/finished/finished.ts";
-import { adoptStaged, countStaged } from "../store/history/staged-job.ts";
+import { adoptStaged, countStaged, stagedJob } from "../store/history/staged-job.ts";
 import { isJobId, jobExists, NO_JOB_ID, readFields, wholeOr } from "../store/jobs/job.ts";
 import { assignName, assignNameFor, freeName, isNameTaken, nameOwner } from "../store/jobs/names.ts";
 import { reindexTags } from "../store/jobs/tags.ts";
 import { takeSavedToken } from "../store/jobs/tokens.ts";
-import { jobKey, stageKey } from "../store/keys.ts";
+import { jobKey } from "../store/keys.ts";
 import { demandAdoption, demandDeletion } from "../store/permissions.ts";
 
 /** A restore must arrive this soon after its caller has found the job gone. */
@@ -35,7 +35,7 @@ function mayBeRepeat(s: Server, base: Bytes, id: Bytes, args: Bytes[]): boolean 
 
 function restore(s: Server, base: Bytes, id: Bytes, args: Bytes[], isCopy: boolean): number {
   const row = jobKey(base, id);
-  const stage = stageKey(base, args[PASTRESTORE_ARG.stage]);
+  const stage = stagedJob(base, args[PASTRESTORE_ARG.stage]);
   const [state, finishedAt, alias] = readFields(s, stage, ["state", "finished_at", "alias"]);
   if (state === false || (state !== "dead" && state !== "completed") || jobExists(s, row)) return 0;
   // A failover can lose a slice, and a job without some of its steps would repeat them.

@@ -12,7 +12,7 @@ import { isOpen, readSetting } from "./settings.ts";
 /** What event subscribers add to {@link countSettings}, which is more than all the rest together. */
 export const LISTENERS_WEIGHT = 5;
 
-/** Whether a count of {@link countSettings} may include the mark of a backlog of history. `meta` alone counts less. */
+/** Whether a count of {@link countSettings} may include the mark of a backlog of history. */
 export function mayBeBehind(found: number): boolean {
   return (found >= LISTENERS_WEIGHT ? found - LISTENERS_WEIGHT : found) >= 2;
 }

@@ -35,7 +35,7 @@ describe("a single-job command on a queue without settings", () => {
     expect(names(take()).filter((command) => command === "EXISTS")).toEqual(["EXISTS", "EXISTS"]);
   });
 
-  it("completes it with eight commands, the first of which reads its keepResult option", async () => {
+  it("completes it with nine commands, the first of which reads its keepResult option", async () => {
     const { jobs, rows, take } = countedEngine();
     const batch = rows(2);
     await jobs.admit("q", batch);
@@ -45,7 +45,8 @@ describe("a single-job command on a queue without settings", () => {
     take();
     expect(await jobs.complete("q", batch[1]?.id ?? "", 1)).toBe("ok");
     const reads = ["HGET", "HMGET", "EXISTS", "ZCARD"];
-    expect(names(take())).toEqual([...reads, "ZREM", "DEL", "HINCRBY", "HINCRBY"]);
+    // The second `HGET` asks whether the queue has lasting history.
+    expect(names(take())).toEqual([...reads, "ZREM", "HGET", "DEL", "HINCRBY", "HINCRBY"]);
   });
 });
 
@@ -237,8 +238,8 @@ describe("jobs that block others", () => {
       claimed.push(...(await jobs.turn("q", { ...TURN, want: 10 })).jobs.map(({ id }) => id));
       acts += 1;
       const calls = take();
-      // Twelve for each of a hundred that end, and what a turn costs anyway.
-      expect(calls.length).toBeLessThanOrEqual(1300);
+      // Thirteen for each of a hundred that end, and what a turn costs anyway.
+      expect(calls.length).toBeLessThanOrEqual(1400);
       expect(widest(calls)).toBeLessThanOrEqual(ARGUMENTS_MAX);
     }
     expect(claimed).toEqual(living.map(({ id }) => id));

@@ -57,3 +57,8 @@ export function reviewBacklog(s: Server, base: Bytes): void {
   const lag = lagOf(wholeOr(s, bytes, 0), wholeOr(s, bound, 0), s.now() - wholeOr(s, since, s.now()));
   if (lag !== "") markBehind(s, base, lag);
 }
+
+/** Makes that mark count among keys that a shortcut expects to be missing, so that it needs no command of its own. */
+export function gatherBehindMark(keys: Bytes[], base: Bytes): void {
+  keys.push(pastBehindKey(base));
+}

@@ -22,10 +22,11 @@ import {
   pastNamesKey,
   pastStateKey,
   pastWaitingKey,
+  SNAPSHOT_PARTS,
   snapshotKey,
+  typeOfPart,
 } from "../keys.ts";
 import { isOverLimit, isRecording, lagOf, markBehind, writeNote } from "./history-state.ts";
-import { SNAPSHOT_PARTS, typeOfPart } from "./snapshot-parts.ts";
 import { hashBytes, keyBytes } from "./snapshot-size.ts";
 
 /** Sequence numbers have a fixed length, so that they sort as text. */

@@ -4,16 +4,31 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { addMembers, chunksOf, writePairs } from "../bulk.ts";
-import { jobPartKey } from "../keys.ts";
-import { SNAPSHOT_PARTS, typeOfPart } from "./snapshot-parts.ts";
+import { jobPartKey, SNAPSHOT_PARTS, stageKey, typeOfPart } from "../keys.ts";
 
 /** Longer than a restore may take. */
 const STAGED_MS = 60000;
 
 function partKey(hash: Bytes, part: Bytes): Bytes {
   return part === "" ? hash : jobPartKey(hash, part);
+}
+
+/** Whether the items make whole entries of a part. */
+export function areWholeItems(s: Server, part: Bytes, items: Bytes[]): boolean {
+  const type = typeOfPart(part);
+  const stop = items.length;
+  if (type === "string") return stop === 1;
+  if (stop === 0 || (type !== "list" && Math.floor(stop / 2) * 2 !== stop)) return false;
+  if (type === "zset") for (let i = 0; i < stop; i += 2) if (!s.int(items[i], 0 - NUMBER_MAX, NUMBER_MAX)) return false;
+  return true;
+}
+
+/** Identifies a staged job to this file and to `readFields`, as its hash's key identifies a job. */
+export function stagedJob(base: Bytes, stage: Bytes): Bytes {
+  return stageKey(base, stage);
 }
 
 /** Appends to a staged key: fields and values, scores and members, lines, or one string. */
