@@ -22,7 +22,7 @@ export async function eraseHistory(place: QueuePlace, subject: HistorySubject): 
   if (!hasHistory(status)) {
     // A server that has lost its data knows of no rows, and that must not pass for an erasure.
     const own = historyOf(place.engine);
-    if (own === undefined || (await readOwner(place, own, status)) === undefined) return 0;
+    if (own?.hasDatabase !== true || (await readOwner(place, own, status)) === undefined) return 0;
   }
   const history = requireHistory(place);
   const { owner } = await saveSnapshots(place, history, { status });
@@ -52,13 +52,10 @@ export async function setHistory(place: QueuePlace, change: "attach" | "off"): P
   }
 }
 
-/** Keeps the policy through `obliterate`, which spares the other keys of history. It needs no database. */
-export async function keepingHistory({ engine, queue }: QueuePlace, obliterate: () => Promise<void>): Promise<void> {
+/** `obliterate` spares history, but records no endings: a job that it deleted may have been a past one, run again. */
+export async function noteObliterated({ engine, queue }: QueuePlace): Promise<void> {
   const commands = new SnapshotCommands(engine, queue);
-  const status = await commands.status();
-  await obliterate();
-  if (status.policy !== undefined) await commands.declare(status.policy, { ifAbsent: true });
-  if (hasHistory(status)) await commands.noteGap("The queue was obliterated.");
+  if (hasHistory(await commands.status())) await commands.noteGap("The queue was obliterated.");
 }
 
 function filterOf(subject: HistorySubject): RowFilter {

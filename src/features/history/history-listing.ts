@@ -37,7 +37,7 @@ const SCAN_ROWS = 2000;
 
 const FAILURES: readonly EndingKind[] = ["dead", "cancelled", "expired"];
 const HAS_TAG = `EXISTS (SELECT 1 FROM echomq_history_tags t
-  WHERE t.tag = ? AND t.queue = h.queue AND t.sequence = h.sequence AND t.id = h.id)`;
+  WHERE t.tag = ? AND t.queue = s.queue AND t.sequence = s.sequence AND t.id = s.id)`;
 
 /** A condition, which applies if it has a value. */
 type Condition = readonly [text: string, value: string | number | null | undefined];
@@ -79,7 +79,7 @@ export function pageQueries(queue: string, filter: RowFilter, limits: PageLimits
   const conditions = [...equalities(filter, HAS_TAG), ...times].filter(([, value]) => value !== undefined);
   const endings = last === undefined ? IS_KEPT : `ending IN (${["''", ...last.map(() => "?")].join()})`;
   const matches = `SELECT ${ROW_KEY}, bytes
-    FROM (SELECT ${ROW_KEY}, ending, bytes, name, job_id, lane, scheduler_id FROM ${scan} LIMIT ${SCAN_ROWS}) h
+    FROM (SELECT ${ROW_KEY}, ending, bytes, name, job_id, lane, scheduler_id FROM ${scan} LIMIT ${SCAN_ROWS}) s
     WHERE ${[...conditions.map(([text]) => text), endings].join(" AND ")} ${order} LIMIT ?`;
   const page = `SELECT ${ROW_KEY}, count(*) OVER () AS found, sum(bytes) OVER (${order}) - bytes AS earlier
     FROM (${matches}) m`;

@@ -52,6 +52,8 @@ interface Dialect {
   readonly tags: string;
   /** A table `t` whose `value`s are the fields of that row's journal. */
   readonly journal: string;
+  /** Deletes the tags of the rows `h` and their tags `t` in `from`. */
+  untag(from: string): string;
   /** The timestamp of Unix ms. */
   time(ms: string): string;
   /** The JSON in a text, or NULL. */
@@ -67,6 +69,8 @@ export const DIALECTS: Readonly<Record<Sql["dialect"], Dialect>> = {
     position: "instr",
     tags: "json_each(h.tags) t",
     journal: "json_each(h.record, '$.steps.items') t",
+    untag: (from) => `DELETE FROM echomq_history_tags
+      WHERE (tag, queue, sequence, id) IN (SELECT t.value, h.queue, h.sequence, h.id FROM ${from})`,
     time: (ms) => `strftime('%Y-%m-%d %H:%M:%f', ${ms} / 1000.0, 'unixepoch')`,
     json: (text) => `CASE WHEN json_valid(${text}) THEN ${text} END`,
     member(json, ...path) {
@@ -79,6 +83,11 @@ export const DIALECTS: Readonly<Record<Sql["dialect"], Dialect>> = {
     position: "strpos",
     tags: "json_array_elements_text(CAST(h.tags AS json)) t",
     journal: "jsonb_array_elements(CAST(h.record AS jsonb) #> '{steps,items}') t",
+    // Given a join, the planner may walk all of the queue's tags.
+    untag: (
+      from,
+    ) => `DELETE FROM echomq_history_tags WHERE ctid = ANY (ARRAY(SELECT (SELECT ctid FROM echomq_history_tags
+      WHERE tag = t.value AND queue = h.queue AND sequence = h.sequence AND id = h.id) FROM ${from}))`,
     time: (ms) => `to_timestamp(${ms} / 1000.0)`,
     json: (text) => `echomq_json(${text})`,
     member: (json, ...path) => `(${json} #>> '{${path.join()}}')`,
@@ -156,7 +165,7 @@ function stepsView(sql: Dialect): string {
     coalesce(${number("failed")}, 0) + CASE WHEN ${hasEnded} THEN 1 ELSE 0 END AS attempts,
     ${of("failures", -1, "error", "message")} AS error, ${of("child", "id")} AS child_id, result
     FROM (SELECT queue, id, sequence, job_id, job_name, field, ${sql.json(`substr(value, 1, ${end})`)} AS header,
-      ${sql.json(`substr(value, ${end})`)} AS result
+      ${sql.json(`substr(value, ${end} + 1)`)} AS result
       FROM (SELECT h.queue, h.id, h.sequence, h.job_id, h.name AS job_name, ${sql.member("t.value", 0)} AS field,
         ${value} AS value FROM echomq_history h, ${sql.journal}) fields
       WHERE substr(field, 1, 2) IN ('s:', 'i:')) steps`;

@@ -25,29 +25,40 @@ export async function saveSnapshots(
   const commands = new SnapshotCommands(engine, queue);
   let owner = await linkRows({ engine, queue }, history, status);
 
-  /** Halves a page until it has found the job that the database refuses, and stores that as a plain row. */
-  async function insert(jobs: readonly PastJob[], { isPlain = false } = {}): Promise<number[]> {
-    try {
-      const rows: HistoryRow[] = [];
-      for (const job of jobs) rows.push(await rowOf(job, engine.ports, { isPlain }));
-      return await history.tables.insert(owner, rows);
-    } catch (error) {
-      if (isPlain || !isFault(error, "refused_value")) throw error;
-      if (jobs.length === 1) return await insert(jobs, { isPlain: true });
-      return [...(await insert(jobs.slice(0, jobs.length >> 1))), ...(await insert(jobs.slice(jobs.length >> 1)))];
-    }
+  async function readPage(after?: number) {
+    const snapshots = await commands.readAfter(after);
+    const rows: HistoryRow[] = [];
+    for (const job of snapshots) rows.push(await rowOf(job, engine.ports));
+    return { snapshots, rows };
   }
 
-  for (let isDone = status.waitingCount === 0; ;) {
-    const page = isDone ? [] : await commands.readAfter();
-    const last = page.at(-1)?.sequence;
-    if (last === undefined) return { owner, isDone: true };
-    // Everything up to `saved` is a row already, unless the server has counted those numbers again.
-    if ((await insert(page)).some((sequence) => sequence <= owner.saved)) await commands.noteGap(OUT_OF_ORDER);
-    owner = { ...owner, saved: Math.max(owner.saved, last) };
-    await commands.noteSaved(owner.saved);
-    await commands.drop(page);
-    isDone = last >= status.lastSequence;
-    if (!isDone && !goesOn()) return { owner, isDone };
+  /** Halves a page until it has found the job that the database refuses, and stores that as a plain row. */
+  async function insert(jobs: readonly PastJob[], rows: readonly HistoryRow[]): Promise<number[]> {
+    try {
+      return await history.tables.insert(owner, rows);
+    } catch (error) {
+      if (!isFault(error, "refused_value")) throw error;
+    }
+    const half = jobs.length >> 1;
+    if (half === 0)
+      return await history.tables.insert(owner, [await rowOf(jobs[0] as PastJob, engine.ports, { isPlain: true })]);
+    const first = await insert(jobs.slice(0, half), rows.slice(0, half));
+    return [...first, ...(await insert(jobs.slice(half), rows.slice(half)))];
   }
+
+  let page = status.waitingCount === 0 ? undefined : await readPage();
+  while (page !== undefined && (page.snapshots[0]?.sequence ?? Infinity) <= status.lastSequence) {
+    const last = (page.snapshots.at(-1) as PastJob).sequence;
+    const saving = insert(page.snapshots, page.rows);
+    // The next page is encoded while the database works.
+    const [inserted, next] = await Promise.all([saving, last < status.lastSequence ? readPage(last) : undefined]);
+    // Everything up to `saved` is a row already, unless the server has counted those numbers again.
+    if (inserted.some((sequence) => sequence <= owner.saved)) await commands.noteGap(OUT_OF_ORDER);
+    owner = { ...owner, saved: Math.max(owner.saved, last) };
+    const [, isDropped] = await Promise.all([commands.noteSaved(owner.saved), commands.drop(page.snapshots)]);
+    if (next !== undefined && !goesOn()) return { owner, isDone: false };
+    // Another archiver may have dropped only the start of the page.
+    page = isDropped ? next : await readPage();
+  }
+  return { owner, isDone: true };
 }

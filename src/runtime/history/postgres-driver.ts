@@ -97,6 +97,7 @@ async function run(pool: PostgresPool, ...[{ mode, statements }, call]: Paramete
 function begin(mode: "read" | "write", { timeoutMs }: Call): string {
   const settings = [
     ...PLANS.map((name) => `${name} = off`),
+    "max_parallel_workers_per_gather = 0",
     `statement_timeout = ${timeoutMs}`,
     // A frozen process must not keep the queue's lock.
     `idle_in_transaction_session_timeout = ${timeoutMs}`,
