@@ -1,7 +1,7 @@
 /** Lasting history on a real PostgreSQL. */
 
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
-/* oxlint-disable typescript/no-unsafe-member-access -- pg loads untyped */
+/* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- pg loads untyped */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -35,7 +35,9 @@ it("short programs that start together on a URL create the tables once, and exit
   const env = { NODE_PATH, ECHOMQ_URL: valkey().url, ECHOMQ_HISTORY: `"${url.replace("postgres:", "postgresql:")}"\r` };
   const outputs = await Promise.all(["a", "b", "c", "d"].map((queue) => runShortProgram(queue, env)));
   expect(outputs).toEqual(Array.from({ length: 4 }, () => ({ stdout: "completed\n", stderr: "" })));
-  expect(await query("SELECT result FROM echomq_endings")).toEqual(Array.from({ length: 4 }, () => ({ result: "paid" })));
+  expect(await query("SELECT result FROM echomq_endings")).toEqual(
+    Array.from({ length: 4 }, () => ({ result: "paid" })),
+  );
 });
 
 it("a URL's password is in no error or log", async () => {
@@ -87,7 +89,8 @@ it("a client is refused, and a pool gets its connection back as it was", async (
   const history = new pg.Client(database.url);
   expect(() => new Archiver(world.definition, { ...world.options, history })).toThrow(/pg.Pool and not a client/);
   const pool = poolAt(database.url, { max: 1 });
-  const settings = async () => (await pool.query("SELECT name, setting FROM pg_settings WHERE name NOT LIKE 'plpgsql.%'")).rows;
+  const settings = async () =>
+    (await pool.query("SELECT name, setting FROM pg_settings WHERE name NOT LIKE 'plpgsql.%'")).rows;
   const before = await settings();
   await world.end("run");
   await world.archive(pool);

@@ -22,7 +22,7 @@ export function lastingStore() {
   const ports = nodePorts();
   const time = { offsetMs: 0 };
   const clock = { now: () => Date.now() + time.offsetMs, after: ports.clock.after.bind(ports.clock) };
-  const engine = new EmbeddedEngine({ ports: { ...ports, clock, logger: SILENT } });
+  const engine = new EmbeddedEngine({ ports: { ...ports, clock, logger: SILENT, processName: "host:1:boot" } });
   return Object.assign(Object.defineProperty(engine, "isInMemory", { value: false }), { time });
 }
 
@@ -43,7 +43,7 @@ export function handlersOf(definition: ReturnType<typeof billing>) {
     run: (job) => job.data,
     bad: () => Promise.reject(new UnrecoverableError("SECRET: card declined")),
     async order(job, { step }) {
-      await step.run("charge", async () => (await job.log("SECRET log"), { receipt: job.data }), { undo() {} });
+      await step.run("charge", () => job.log("SECRET log").then(() => ({ receipt: job.data })), { undo() {} });
       await step.sleep("pause", 1);
       await step.run("ship é", () => Promise.reject(new UnrecoverableError("SECRET: no carrier")));
     },
@@ -75,7 +75,9 @@ export async function archiveWorld(database: TestDatabase, { definition = billin
       return id;
     },
     async endMany(count: number, optsOf: (n: number) => JobOptions = () => ({})) {
-      const jobs = await queue.addBulk(Array.from({ length: count }, (_, n) => ({ name: "run", data: n, opts: optsOf(n) })));
+      const jobs = await queue.addBulk(
+        Array.from({ length: count }, (_, n) => ({ name: "run", data: n, opts: optsOf(n) })),
+      );
       await finished();
       return jobs.map(({ id }) => id);
     },

@@ -5,12 +5,14 @@ import { describe, expect, it } from "vitest";
 import type { RowFilter } from "../../../src/features/history/history-listing.ts";
 import { rowOf } from "../../../src/features/history/history-row.ts";
 import { HistoryTables } from "../../../src/features/history/history-tables.ts";
+import { saveSnapshots } from "../../../src/features/history/save-snapshots.ts";
 import { SnapshotCommands } from "../../../src/features/history/snapshot-commands.ts";
+import type { Sql } from "../../../src/features/history/sql.ts";
 import { Archiver, Queue, Worker } from "../../../src/index.ts";
 import { json, withEncryption } from "../../../src/integrations/codec/index.ts";
-import type { Sql } from "../../../src/features/history/sql.ts";
 import { ClientSql } from "../../../src/runtime/history/client-sql.ts";
 import { readLocation } from "../../../src/runtime/history/history-location.ts";
+import { openHistory } from "../../../src/runtime/history/open-history.ts";
 import { openPostgres } from "../../../src/runtime/history/postgres-driver.ts";
 import { SqliteFile } from "../../../src/runtime/history/sqlite-driver.ts";
 import { errorOf } from "../errors.ts";
@@ -22,6 +24,8 @@ import { copyId, fillRows, TEMPLATE } from "./fill-rows.ts";
 type World = Awaited<ReturnType<typeof archiveWorld>>;
 
 const DAY_MS = 86_400_000;
+/** A step of a query plan that reads a whole table, or all of a queue's or a tag's entries by their key. */
+const WHOLE_SCAN = /Seq Scan|Parallel|SCAN (?:echomq|h\b)|Index Cond: \(queue =|tags USING PRIMARY KEY \(tag=\?\)/;
 const SLOW = { tags: "slow" };
 const UNAVAILABLE = { code: "history_unavailable" };
 
@@ -47,7 +51,10 @@ async function pagesOf(world: World, filter: RowFilter, limits = { rows: 1000, b
 }
 
 /** Returns the plan of each statement of a call, as its driver would run it. */
-async function plansOf({ database, store }: World & { database: TestDatabase }, call: (tables: HistoryTables) => unknown) {
+async function plansOf(
+  { database, store }: World & { database: TestDatabase },
+  call: (tables: HistoryTables) => unknown,
+) {
   const { dialect } = database;
   const { target } = readLocation(database.history, "history");
   const open = () => (dialect === "sqlite" ? new SqliteFile(target as string) : openPostgres(target));
@@ -55,9 +62,9 @@ async function plansOf({ database, store }: World & { database: TestDatabase }, 
   const explain = dialect === "sqlite" ? "EXPLAIN QUERY PLAN" : "EXPLAIN";
   const plans: string[] = [];
   const run: Sql["run"] = async ({ mode, statements }) => {
-    const explained = statements.map((each) => ({ ...each, text: `${explain} ${each.text}` }));
+    const explained = statements.map((each) => ({ ...each, isGuard: false, text: `${explain} ${each.text}` }));
     for (const rows of await sql.run({ mode, statements: explained })) plans.push(JSON.stringify(rows, undefined, 1));
-    return [];
+    return await sql.run({ mode, statements });
   };
   await call(new HistoryTables({ dialect, run }));
   sql.close();
@@ -115,6 +122,19 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       expect([await world.count(), await world.problems()]).toEqual([3, []]);
     });
 
+    it("a page whose start another archiver has dropped is still dropped whole", async () => {
+      const world = await setup();
+      await world.archive();
+      await world.endMany(3);
+      const commands = snapshotsOf(world);
+      const start = (await commands.readAfter()).slice(0, 1);
+      const history = closed(openHistory(world.database.history, { engine: world.store })!);
+      const insert = history.tables.insert.bind(history.tables);
+      history.tables.insert = (...call) => insert(...call).finally(() => commands.drop(start));
+      await saveSnapshots({ engine: world.store, queue: "billing" }, history, { status: await commands.status() });
+      expect([await world.count(), (await commands.status()).waitingCount]).toEqual([3, 0]);
+    });
+
     it("snapshots stay on the server until their rows are committed", async () => {
       const world = await setup();
       await world.archive();
@@ -148,7 +168,9 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       const id = await replica.end("run");
       await replica.archive();
       expect([await replica.count(), await replica.queue.getState(id)]).toEqual([2, "completed"]);
-      expect(await replica.problems()).toMatchObject([{ code: "history_gap", message: expect.stringMatching(/clock has gone back/) }]);
+      expect(await replica.problems()).toMatchObject([
+        { code: "history_gap", message: expect.stringMatching(/clock has gone back/) },
+      ]);
     });
 
     it("an encrypted queue writes only ciphertext, and its steps still have their names", async () => {
@@ -162,7 +184,9 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       const decoded = [...stored.matchAll(/base64\\":\\"([^\\]*)/g)].map(([, body]) => atob(body!));
       expect(decoded.length).toBeGreaterThan(2);
       expect(stored + decoded.join()).not.toContain("SECRET");
-      const steps = await database.query("SELECT name, state, result FROM echomq_steps WHERE kind = 'run' ORDER BY name");
+      const steps = await database.query(
+        "SELECT name, state, result FROM echomq_steps WHERE kind = 'run' ORDER BY name",
+      );
       expect(steps).toEqual([
         { name: "charge", state: "completed", result: null },
         { name: "ship é", state: "failed", result: null },
@@ -178,7 +202,13 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       await archive();
       const job = (await queue.getJob(id))!;
       const [row = {}] = await database.query("SELECT * FROM echomq_endings");
-      expect(row).toMatchObject({ id, job_id: "invoice-123", name: "order", ending: "dead", error: expect.stringMatching(/no carrier/) });
+      expect(row).toMatchObject({
+        id,
+        job_id: "invoice-123",
+        name: "order",
+        ending: "dead",
+        error: expect.stringMatching(/no carrier/),
+      });
       expect([row["data"], row["tags"]].map((value) => parsed(database, value))).toEqual([{ invoice: 123 }, ["acme"]]);
       expect(timeOf(row["finished_at"])).toBe(Number(job.finishedAt));
       expect(Number(row["duration_ms"])).toBe(timeOf(row["finished_at"]) - timeOf(row["started_at"]));
@@ -293,9 +323,17 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
           const owner = await ownerOf(world);
           for (const plan of await plansOf(world, (tables) => tables.list(owner, filter, { rows: 9, bytes: 9 }))) {
             expect(plan, JSON.stringify(filter)).toMatch(index);
-            expect(plan).not.toMatch(/Seq Scan|SCAN echomq/);
+            expect(plan).not.toMatch(WHOLE_SCAN);
           }
         }
+        const owner = await ownerOf(world);
+        const plans = await plansOf(world, async (tables) => {
+          await tables.lastEndings(owner, [copyId(1), copyId(2)], Infinity);
+          await tables.eraseSome(owner, { tag: "all" });
+          await tables.expireSome(owner, Date.now());
+        });
+        for (const plan of plans.filter((each) => !each.includes("history_queues")))
+          expect(plan).not.toMatch(WHOLE_SCAN);
       }
     });
 
@@ -306,7 +344,9 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       await world.finished();
       const [first, , last] = (await snapshotsOf(world).readAfter()).map(({ sequence }) => sequence);
       await world.queue.eraseHistory({ id: erased });
-      const upTo = async (sequence: number) => [...(await world.tables.lastEndings(await ownerOf(world), [id, erased], sequence))];
+      const upTo = async (sequence: number) => [
+        ...(await world.tables.lastEndings(await ownerOf(world), [id, erased], sequence)),
+      ];
       expect(await upTo(Infinity)).toEqual([[id, { sequence: last, ending: "dead" }]]);
       expect(await upTo(last! - 1)).toEqual([[id, { sequence: first, ending: "dead" }]]);
     });
@@ -328,7 +368,11 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       expect(counts).toEqual([1, 1, 1, 2, 0]);
       const all = (name: string) => database.query(`SELECT * FROM echomq_${name}`);
       expect(JSON.stringify([await all("history"), await all("history_tags")])).not.toMatch(/gone|user:7\b/);
-      expect([(await all("endings")).length, (await all("history_tags")).length, await all("steps")]).toEqual([1, 1, []]);
+      expect([(await all("endings")).length, (await all("history_tags")).length, await all("steps")]).toEqual([
+        1,
+        1,
+        [],
+      ]);
       expect(await queue.getJob(id)).toBeUndefined();
     });
 
@@ -371,7 +415,9 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       });
       await until(async () => (await count("1 = 1")) <= 401);
       await archiver.close();
-      expect([await count("1 = 1"), (await database.query("SELECT id FROM echomq_history_tags")).length]).toEqual([401, 802]);
+      expect([await count("1 = 1"), (await database.query("SELECT id FROM echomq_history_tags")).length]).toEqual([
+        401, 802,
+      ]);
     });
   });
 
@@ -384,7 +430,8 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       const staging = await archiveWorld(world.database);
       await staging.end("run");
       const calls = [() => staging.archive(), () => staging.queue.getJob(id), () => staging.queue.eraseHistory({ id })];
-      for (const call of calls) expect(await errorOf(call)).toMatchObject({ ...UNAVAILABLE, message: expect.stringMatching(/Another store/) });
+      for (const call of calls)
+        expect(await errorOf(call)).toMatchObject({ ...UNAVAILABLE, message: expect.stringMatching(/Another store/) });
       expect(await world.count()).toBe(1);
       await staging.queue.setHistory("attach");
       await staging.archive();
@@ -400,7 +447,10 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       await world.archive();
       const { history } = await open();
       await world.end("run");
-      expect(await errorOf(world.archive(history))).toMatchObject({ ...UNAVAILABLE, message: expect.stringMatching(/database lacks/) });
+      expect(await errorOf(world.archive(history))).toMatchObject({
+        ...UNAVAILABLE,
+        message: expect.stringMatching(/database lacks/),
+      });
       const reader = closed(new Queue("billing", { ...world.options, history }));
       await expect(reader.getJob(id)).rejects.toMatchObject(UNAVAILABLE);
     });
@@ -416,10 +466,14 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       await restore();
       await world.end("run");
       const [job] = await snapshotsOf(world).readAfter();
-      await expect(world.tables.insert(stale, [await rowOf(job!, world.store.ports)])).rejects.toMatchObject(UNAVAILABLE);
+      await expect(world.tables.insert(stale, [await rowOf(job!, world.store.ports)])).rejects.toMatchObject(
+        UNAVAILABLE,
+      );
       await expect(world.queue.retry(id)).rejects.toMatchObject({ code: "would_lose_work" });
       await world.archive();
-      expect(await world.problems()).toMatchObject([{ code: "history_gap", message: expect.stringMatching(/gone back/) }]);
+      expect(await world.problems()).toMatchObject([
+        { code: "history_gap", message: expect.stringMatching(/gone back/) },
+      ]);
       await expect(world.queue.retry(id)).rejects.toMatchObject({ code: "would_lose_work" });
       expect(await world.count()).toBe(2);
     });
@@ -431,21 +485,30 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       const waiting = await world.end("run", 2, { tags: ["t"] });
       await world.worker.close();
       await closed(new Queue("billing", { ...world.options, history: false })).obliterate({ force: true });
-      expect([await world.queue.getState(saved), await world.queue.getState(waiting)]).toEqual(["completed", "completed"]);
+      expect([await world.queue.getState(saved), await world.queue.getState(waiting)]).toEqual([
+        "completed",
+        "completed",
+      ]);
       expect((await snapshotsOf(world).status()).policy).toBeDefined();
       expect(await world.queue.eraseHistory({ tag: "t" })).toBe(2);
     });
   });
 
-  it.each(["echomq_history", "echomq_history_queues"])("a later format in %s is neither read nor changed", async (table) => {
-    const world = await setup();
-    const id = await world.end("run");
-    await world.archive();
-    const owner = await ownerOf(world);
-    await world.database.query(`UPDATE ${table} SET format = 2`);
-    for (const call of [() => world.queue.getJob(id), () => world.queue.eraseHistory({ id })])
-      expect(await errorOf(call)).toMatchObject({ code: "unsupported", message: expect.stringMatching(/Upgrade EchoMQ/) });
-    await errorOf(world.tables.expireSome(owner, Date.now() + DAY_MS));
-    expect(await world.count()).toBe(1);
-  });
+  it.each(["echomq_history", "echomq_history_queues"])(
+    "a later format in %s is neither read nor changed",
+    async (table) => {
+      const world = await setup();
+      const id = await world.end("run");
+      await world.archive();
+      const owner = await ownerOf(world);
+      await world.database.query(`UPDATE ${table} SET format = 2`);
+      for (const call of [() => world.queue.getJob(id), () => world.queue.eraseHistory({ id })])
+        expect(await errorOf(call)).toMatchObject({
+          code: "unsupported",
+          message: expect.stringMatching(/Upgrade EchoMQ/),
+        });
+      await errorOf(world.tables.expireSome(owner, Date.now() + DAY_MS));
+      expect(await world.count()).toBe(1);
+    },
+  );
 }

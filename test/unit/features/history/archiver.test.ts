@@ -1,14 +1,14 @@
 /** The archiver's rounds, on virtual time. A pool that fails or hangs stands for a database that is away. */
 
 import { expect, it } from "vitest";
+import { withMember } from "../../../../src/core/engine/engine-view.ts";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
 import { SnapshotCommands } from "../../../../src/features/history/snapshot-commands.ts";
 import { Archiver, defineQueue } from "../../../../src/index.ts";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { errorOf } from "../../../support/errors.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
-import { withMember } from "../../../../src/core/engine/engine-view.ts";
 import { openWorld, warningsOf } from "../../../support/worlds/test-world.ts";
-import { EchoMQError } from "../../../../src/protocol/errors.ts";
 
 const mail = defineQueue("mail", { jobs: { run: {} }, history: { age: "400d" } });
 
@@ -20,7 +20,14 @@ function setup() {
 }
 
 function pool(connect: () => Promise<never>) {
-  const history = { totalCount: 0, calls: 0, connect: () => ((history.calls += 1), connect()) };
+  const history = {
+    totalCount: 0,
+    calls: 0,
+    connect() {
+      history.calls += 1;
+      return connect();
+    },
+  };
   return history;
 }
 
@@ -112,7 +119,10 @@ it("a read from a database that hangs fails after four seconds", async () => {
   const { world } = setup();
   const failure = errorOf(world.queue(mail, { history: hanging() }).getJob("unknown"));
   await world.advance("4s");
-  expect(await failure).toMatchObject({ code: "history_unavailable", message: expect.stringContaining("no reply in 4 s") });
+  expect(await failure).toMatchObject({
+    code: "history_unavailable",
+    message: expect.stringContaining("no reply in 4 s"),
+  });
 });
 
 it("the gap lasts for as long as a worker of 0.13.0 is registered", async () => {

@@ -27,7 +27,8 @@ it.each([
   "postgres://app@%2Frun%2Fpostgresql:5432/app",
   "postgres://db/app?user=app@corp",
 ])("%s is PostgreSQL, also with quotes and a carriage return", (target) => {
-  for (const text of [target, ` '${target}'\r\n`]) expect(readLocation(text, "it")).toEqual({ dialect: "postgres", target });
+  for (const text of [target, ` '${target}'\r\n`])
+    expect(readLocation(text, "it")).toEqual({ dialect: "postgres", target });
 });
 
 it.each([
