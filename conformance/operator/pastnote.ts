@@ -18,7 +18,7 @@ export const pastnoteScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "pastnote_link_and_gap",
-    contract: "Only `new_link` replaces a link, and a gap gets the server's time.",
+    contract: "Only `new_link` replaces a link, and a gap's time is the server's, or later, and never goes back.",
     async run(t) {
       const note = (name: string, value: string) => t.act("PASTNOTE", [name, value]);
       same([await note("link", "a"), await note("link", "b"), await note("new_link", "c")], ["a", "a", "c"], "links");
@@ -27,6 +27,9 @@ export const pastnoteScenarios: readonly ScenarioDraft[] = [
       await note("gap", "why");
       same(await noteOf(t, "link", "saved", "gap"), ["c", "7", "why"], "the notes");
       holds(Number(await noteOf(t, "gap_at")) >= before, "the gap has no time");
+      await t.act("PASTNOTE", ["gap", "ahead", "86400000"]);
+      await note("gap", "why");
+      holds(Number(await noteOf(t, "gap_at")) >= before + 86_400_000, "the gap has gone back");
     },
   },
 ];

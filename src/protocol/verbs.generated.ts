@@ -4257,7 +4257,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "note", kind: "word", words: ["leader", "link", "new_link", "saved", "gap"] },
       { name: "value", kind: "bytes" },
     ],
-    optional: [{ name: "ms", kind: "integer", min: 0, max: 3600000 }],
+    optional: [{ name: "ms", kind: "integer", min: 0, max: 4000000000000 }],
     uses: [],
   },
   PASTPOLICY: {

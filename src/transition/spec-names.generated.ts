@@ -399,7 +399,7 @@ export const OBLITERATE_MORE = 1;
 
 export const PASTDROP_COUNT_MAX = 250;
 
-export const PASTNOTE_MS_MAX = 3600000;
+export const PASTNOTE_MS_MAX = 4000000000000;
 
 export const PASTSTAGE_REST_MAX = 1000;
 

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"e53fd5d1812e8e45"
+REVISION = b"155f049e5a304181"

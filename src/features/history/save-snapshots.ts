@@ -53,7 +53,9 @@ export async function saveSnapshots(
     // The next page is encoded while the database works.
     const [inserted, next] = await Promise.all([saving, last < status.lastSequence ? readPage(last) : undefined]);
     // Everything up to `saved` is a row already, unless the server has counted those numbers again.
-    if (inserted.some((sequence) => sequence <= owner.saved)) await commands.noteGap(OUT_OF_ORDER);
+    // The gap covers the rows that are now ahead of the clock, since each looks like its job's last.
+    if (inserted.some((sequence) => sequence <= owner.saved))
+      await commands.noteGap(OUT_OF_ORDER, Math.max(0, Math.ceil(owner.saved / 1000) - status.now));
     owner = { ...owner, saved: Math.max(owner.saved, last) };
     const [, isDropped] = await Promise.all([commands.noteSaved(owner.saved), commands.drop(page.snapshots)]);
     if (next !== undefined && !goesOn()) return { owner, isDone: false };

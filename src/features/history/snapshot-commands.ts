@@ -145,9 +145,12 @@ export class SnapshotCommands {
     await this.#run("PASTNOTE", ["saved", sequence]);
   }
 
-  /** Notes that rows from before now may be missing or out of date. `reason` is a sentence for operators. */
-  async noteGap(reason: string): Promise<void> {
-    await this.#run("PASTNOTE", ["gap", bytesOf(reason)]);
+  /**
+   * Notes that rows from before now, or up to `aheadMs` later, may be missing or out of date. `reason` is a sentence
+   * for operators.
+   */
+  async noteGap(reason: string, aheadMs = 0): Promise<void> {
+    await this.#run("PASTNOTE", ["gap", bytesOf(reason), aheadMs]);
   }
 
   /**

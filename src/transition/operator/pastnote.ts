@@ -19,8 +19,8 @@ export function pastnote(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (note === "link" && stored !== "") return stored;
   if (note === "leader" && stored !== value && wholeOr(s, readNote(s, base, "until"), 0) > s.now()) return stored;
   writeNote(s, base, field, value);
-  if (note === "gap") writeNote(s, base, "gap_at", s.now());
-  if (note === "leader")
-    writeNote(s, base, "until", s.now() + (args.length > PASTNOTE_ARG.ms ? s.num(args[PASTNOTE_ARG.ms]) : 0));
+  const until = s.now() + (args.length > PASTNOTE_ARG.ms ? s.num(args[PASTNOTE_ARG.ms]) : 0);
+  if (note === "gap") writeNote(s, base, "gap_at", Math.max(until, wholeOr(s, readNote(s, base, "gap_at"), 0)));
+  if (note === "leader") writeNote(s, base, "until", until);
   return value;
 }

@@ -157,20 +157,23 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       expect((await world.queue.getJob(ids[1]!))?.data).toBe("same");
     });
 
-    it("a promoted replica whose clock is behind loses no ending, and leaves a gap", async () => {
+    it("a promoted replica whose clock is behind loses no ending, and repeats no job", async () => {
       const world = await setup();
-      await world.end("run");
+      const id = await world.end("bad");
       await world.archive();
       const store = lastingStore();
-      store.time.offsetMs = -60_000;
+      store.time.offsetMs = -DAY_MS;
       const replica = await archiveWorld(world.database, { store });
       await snapshotsOf(replica).link((await ownerOf(world)).link);
-      const id = await replica.end("run");
+      // The replica never saw the failure, and runs the job again with success.
+      await replica.end("run", {}, { id });
       await replica.archive();
-      expect([await replica.count(), await replica.queue.getState(id)]).toEqual([2, "completed"]);
+      expect(await replica.count()).toBe(2);
       expect(await replica.problems()).toMatchObject([
         { code: "history_gap", message: expect.stringMatching(/clock has gone back/) },
       ]);
+      await snapshotsOf(replica).noteGap("A later gap covers no less.");
+      await expect(replica.queue.retry(id)).rejects.toMatchObject({ code: "would_lose_work" });
     });
 
     it("an encrypted queue writes only ciphertext, and its steps still have their names", async () => {

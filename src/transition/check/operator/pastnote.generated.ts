@@ -11,7 +11,7 @@ export function checkPastnote(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length < 2 || args.length > 3) return "ERR wrong number of arguments for 'EMQ.PASTNOTE' command";
   if (args[0] !== "leader" && args[0] !== "link" && args[0] !== "new_link" && args[0] !== "saved" && args[0] !== "gap")
     return "ERR EMQ.PASTNOTE bad argument note";
-  if (args.length > 2 && !s.int(args[2], 0, 3600000)) return "ERR EMQ.PASTNOTE bad argument ms";
+  if (args.length > 2 && !s.int(args[2], 0, 4000000000000)) return "ERR EMQ.PASTNOTE bad argument ms";
   const base = keys[1];
   if (!s.base(base) || keys[0] !== `${base}past:state`) return "ERR EMQ.PASTNOTE keys do not match the wire-4 layout";
   return "";
