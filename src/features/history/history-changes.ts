@@ -15,7 +15,7 @@ import { SnapshotCommands } from "./snapshot-commands.ts";
 /** Whose data to erase. An `id` is a generated one, or a `jobId`, which means all of its runs. */
 export type HistorySubject = { readonly tag: string } | { readonly lane: string } | { readonly id: string };
 
-/** Snapshots become rows first, so there is one place to erase, and a stalled archiver finds their jobs erased. */
+/** Snapshots become rows first, so there is one place to erase, and a stalled archiver finds their keys taken. */
 export async function eraseHistory(place: QueuePlace, subject: HistorySubject): Promise<number> {
   const filter = filterOf(subject);
   const status = await new SnapshotCommands(place.engine, place.queue).status();

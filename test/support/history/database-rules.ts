@@ -384,9 +384,19 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       await world.end("run", "gone", { tags: ["user:7"] });
       const [job] = await snapshotsOf(world).readAfter();
       await world.queue.eraseHistory({ tag: "user:7" });
-      const again = [job!, { ...job!, sequence: job!.sequence + 1 }].map((each) => rowOf(each, world.store.ports));
-      expect(await world.tables.insert(await ownerOf(world), await Promise.all(again))).toEqual([]);
+      expect(await world.tables.insert(await ownerOf(world), [await rowOf(job!, world.store.ports)])).toEqual([]);
       expect([await world.count(), await world.database.query("SELECT * FROM echomq_history_tags")]).toEqual([0, []]);
+    });
+
+    it("does not keep out a job's later ending, which the next erasure takes", async () => {
+      const { queue, end, finished, archive, count } = await setup();
+      const id = await end("bad", {}, { removeOnFail: false });
+      await queue.eraseHistory({ id });
+      await queue.retry(id);
+      await finished();
+      await archive();
+      expect([(await queue.getEndings(id)).length, await count()]).toEqual([1, 1]);
+      expect([await queue.eraseHistory({ id }), await count()]).toEqual([1, 0]);
     });
 
     it("works in slices, and a repeat finishes one that was cut short", SLOW, async () => {
