@@ -23,6 +23,12 @@ export interface HistoryHealth {
   readonly oldWorkers: readonly string[];
 }
 
+/**
+ * The reason of a gap that has not ended. It stays until any archiver finds no old worker, because one can end a job
+ * and leave between two checks.
+ */
+export const OPEN_GAP = "A worker of 0.13.0 or earlier records nothing while it runs.";
+
 /** Returns `undefined` for a queue that has never had history, which costs one command. */
 export async function readHistoryHealth({ engine, queue }: QueuePlace): Promise<HistoryHealth | undefined> {
   const commands = new SnapshotCommands(engine, queue);
