@@ -7,8 +7,9 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
     "StepCallOptions.* AskOptions.* CancelOptions.force RetryOptions.cleanUp *.ifDead WorkerOptions.workflowHistory",
   "gives up a workflow's undos or results, and lost-work/ sets it": `RemoveOptions.force RemoveJobsOptions.force CleanOptions.force
     DrainOptions.force RetryOptions.force RetryFlowOptions.force`,
+  "belongs to history, and endings/ runs these programs with it": "*.history",
   "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.* WatchOptions.*
-    FlowTreeOptions.* ListQueuesOptions.* ProblemOptions.* ExportOptions.* CheckReplayOptions.* *.dryRun`,
+    FlowTreeOptions.* ListQueuesOptions.* ProblemOptions.* ExportOptions.* CheckReplayOptions.* EndingsOptions.* *.dryRun`,
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*
     FileConnectionOptions.*`,
   "matters only when a server loses power; failover/table.ts has the other settings": "DurabilityOptions.fsync",
