@@ -11,7 +11,7 @@ import { FROM_HISTORY_FIELD } from "../job/job-marks.ts";
 import { lineText } from "../job/log-entries.ts";
 import { readSteps, type StepInfo } from "../steps/reading.ts";
 import { HistoryReader, jobNameOf } from "./history-reader.ts";
-import { HistoryView } from "./history-view.ts";
+import { withEnding } from "./history-view.ts";
 import type { EndingKind, PastJob } from "./past-job.ts";
 
 /** A job as it was when it ended. */
@@ -55,10 +55,8 @@ export async function readEndings(
   if (reader === undefined) return [];
   const endings: Ending[] = [];
   for (const past of await reader.endings(jobNameOf(idOrAlias), before, { rows: limit, bytes: PAGE_BYTES })) {
-    // A scratch store holds one ending of a job.
-    await using view = new HistoryView(source.engine, reader.history);
-    await view.show(source.queue, past);
-    endings.unshift(await describe({ ...source, engine: view.engine }, past));
+    const place = { engine: source.engine, queue: source.queue, history: reader.history };
+    endings.unshift(await withEnding(place, past, (engine) => describe({ ...source, engine }, past)));
   }
   return endings;
 }
@@ -70,14 +68,12 @@ export async function readEndings(
 export async function readAtEnding<Found>(
   engine: Engine,
   { id, queueName: queue, sequence }: JobPlace & { readonly sequence: number },
-  read: (view: Engine) => Promise<Found>,
+  read: (view: Engine, ending: EndingKind) => Promise<Found>,
 ): Promise<Found | undefined> {
   const reader = await HistoryReader.required({ engine, queue });
   const [past] = (await reader?.endings({ id }, sequence + 1, { rows: 1, bytes: 1 })) ?? [];
   if (reader === undefined || past?.sequence !== sequence) return undefined;
-  await using view = new HistoryView(engine, reader.history);
-  await view.show(queue, past);
-  return await read(view.engine);
+  return await withEnding({ engine, queue, history: reader.history }, past, (view) => read(view, past.ending));
 }
 
 async function describe(source: QueuePlace & JobReader, { id, ending, sequence, fields }: PastJob): Promise<Ending> {

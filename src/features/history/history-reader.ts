@@ -134,7 +134,8 @@ export function sizeOf(jobs: readonly PastJob[]): number {
   return bytes;
 }
 
-async function isKnownToServer(snapshots: SnapshotCommands): Promise<boolean> {
+/** Whether the server knows of the queue's history. It costs one command if there is none. */
+export async function isKnownToServer(snapshots: SnapshotCommands): Promise<boolean> {
   return (await snapshots.hasState()) && hasHistory(await snapshots.status());
 }
 
