@@ -7,6 +7,7 @@ import { type Input, perform, read } from "./api.ts";
 import { Scope } from "./bulk-dialog.tsx";
 import { Action, closeDialog, errorText, Modal, report, useClose, withWarnings } from "./dialog.tsx";
 import { countOutOf, plural } from "./format.ts";
+import { HistoryKeeps } from "./view/history-notes.tsx";
 
 /** Without `selected`, it cancels every match. */
 type Props = Omit<Input<"cancelJobs">, "ids"> & { selected?: readonly SelectedJob[] };
@@ -44,6 +45,7 @@ export function CancelDialog({ selected, ...filter }: Props) {
       <p class="muted">
         Waiting jobs are deleted, running jobs are asked to stop, and workflows run their clean-up. Dead jobs stay dead.
       </p>
+      <HistoryKeeps queue={filter.queue} />
       <Scope {...filter} />
       {marked > 0 && (
         <Notice tone="warn" title={`This includes ${plural(marked, "dead or ending job")}`}>

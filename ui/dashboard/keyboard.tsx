@@ -19,7 +19,7 @@ function Switcher() {
     if (first === undefined && search === "") return;
     // A custom ID can be part of a queue's name.
     const mayBeId = first !== undefined && search !== "" && first.name !== search;
-    const jobs = mayBeId ? await read("findJob", { id: search, skipsHistory: true }).catch(() => []) : [];
+    const jobs = mayBeId ? await read("findJob", { id: search, reach: "holder" }).catch(() => []) : [];
     go(first && jobs.length === 0 ? href("jobs", { queue: first.name }) : href("job", { id: search }));
     dialog.set(undefined);
   }

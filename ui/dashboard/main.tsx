@@ -17,6 +17,7 @@ import { AllJobs } from "./view/all-jobs.tsx";
 import { Failures } from "./view/failures.tsx";
 import { FindJob } from "./view/find-job.tsx";
 import { Flows } from "./view/flows.tsx";
+import { MemoryNote } from "./view/history-notes.tsx";
 import { JobPage } from "./view/job.tsx";
 import { Overview } from "./view/overview.tsx";
 import { QueuePage } from "./view/queue.tsx";
@@ -34,6 +35,8 @@ const VIEWS: Record<string, FunctionComponent<{ queue?: string }>> = {
   Activity,
 };
 
+const IN_MEMORY = ["Jobs", "Failures", "Flows"];
+
 const focusContent = () => document.querySelector("main")?.focus({ preventScroll: true });
 
 function UnreadQueues({ count }: { count: number }) {
@@ -46,7 +49,7 @@ function UnreadQueues({ count }: { count: number }) {
 }
 
 function View({ overview }: { overview: Reading<Output<"overview">> }) {
-  const { queue, id } = useView().params;
+  const { queue, id, ending } = useView().params;
   const [error] = useErrorBoundary() as [Error | undefined, unknown];
   if (error)
     return (
@@ -58,7 +61,11 @@ function View({ overview }: { overview: Reading<Output<"overview">> }) {
     <Switch>
       {id && (
         <Route path="/job">
-          {queue && isJobId(id) ? <JobPage key={id} queue={queue} id={id} /> : <FindJob queue={queue} id={id} />}
+          {queue && isJobId(id) ? (
+            <JobPage key={`${id} ${ending}`} queue={queue} id={id} ending={ending ? Number(ending) : undefined} />
+          ) : (
+            <FindJob queue={queue} id={id} />
+          )}
         </Route>
       )}
       {queue && <Route path="/:tab">{({ tab }) => <QueuePage queue={queue} tab={tab} />}</Route>}
@@ -69,6 +76,7 @@ function View({ overview }: { overview: Reading<Output<"overview">> }) {
         <Route key={title} path={`/${title.toLowerCase()}`}>
           <Heading title={title} />
           {title !== "Activity" && <UnreadQueues count={overview.data?.errorCount ?? 0} />}
+          {IN_MEMORY.includes(title) && <MemoryNote />}
           <Content />
         </Route>
       ))}
@@ -111,7 +119,7 @@ function App() {
       tab.scrollIntoView({ block: "nearest", inline: "center" });
     scrollTo(0, 0);
     focusContent();
-  }, [view, params["queue"], params["cursor"]]);
+  }, [view, params["queue"], params["cursor"], params["ending"]]);
   if (overview.error instanceof SignedOutError) return <SignedOut error={overview.error} />;
   return (
     <div class="shell">

@@ -4,7 +4,7 @@ import { type ComponentChildren, createContext } from "preact";
 import { useContext } from "preact/hooks";
 import { Store } from "../component/store.ts";
 import { Badge, Notice } from "../component/surfaces.tsx";
-import type { Reading } from "./api.ts";
+import { HistoryError, type Reading } from "./api.ts";
 import { dateTime, relative, STATES, type State } from "./format.ts";
 import { href, hrefWith, useView } from "./route.ts";
 
@@ -13,6 +13,11 @@ export const skewMs = new Store(0);
 
 /** Keeps nested views from repeating an outage message. */
 const ErrorShown = createContext(false);
+
+function titleOf(error: Error, data: unknown): string {
+  if (data !== undefined) return "Showing the last known data";
+  return error instanceof HistoryError ? "History is unavailable" : "Could not load this view";
+}
 
 /** Renders the loading and error states around a view. */
 export function Loaded<Data>({
@@ -35,7 +40,7 @@ export function Loaded<Data>({
     <>
       {error && !isReported && (
         <div role="alert">
-          <Notice tone="bad" title={data === undefined ? "Could not load this view" : "Showing the last known data"}>
+          <Notice tone="bad" title={titleOf(error, data)}>
             {error.message}
           </Notice>
         </div>

@@ -1,7 +1,7 @@
 /** A search box whose text is a URL parameter. Whatever else it searches, an exact job ID or custom ID finds its job. */
 
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { useRead } from "./api.ts";
+import { type Input, useRead } from "./api.ts";
 import { plural } from "./format.ts";
 import { go, href, hrefWith, useView } from "./route.ts";
 
@@ -15,7 +15,7 @@ export function SearchBox({ name, label }: { name: string; label: string }) {
   }, [text]);
   return (
     <>
-      {text !== "" && <JobWithId id={text} queue={queue} skipsHistory={name !== "search"} />}
+      {text !== "" && <JobWithId id={text} queue={queue} reach={name === "search" ? undefined : "holder"} />}
       <input
         ref={input}
         type="search"
@@ -27,7 +27,7 @@ export function SearchBox({ name, label }: { name: string; label: string }) {
   );
 }
 
-function JobWithId(lookup: { id: string; queue: string | undefined; skipsHistory: boolean }) {
+export function JobWithId(lookup: Input<"findJob">) {
   const { length = 0 } = useRead("findJob", lookup, 0).data ?? {};
   if (length === 0) return null;
   return (

@@ -2,7 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { JobPlace } from "../../features/command/job-place.ts";
-import { readMarks } from "../../features/job/job-marks.ts";
+import { FROM_HISTORY_FIELD, readMarks } from "../../features/job/job-marks.ts";
 import { mayComplete } from "../../features/recovery/complete-by-hand.ts";
 import { byStart, FIELD, needsUndo, owesUndo, StepCommands, type StepJournal } from "../../features/steps/reading.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -32,6 +32,7 @@ const CHANGES: Readonly<Record<string, string>> = {
   active: "The job is running now.",
   runs: "The job has run since this was shown.",
   payload: "The payload has been changed since this form was opened.",
+  objections: "The retry has other risks than those that were shown.",
   undos: OTHER_UNDOS,
   undo: OTHER_UNDOS,
   wait: "The job has received a message of this name since this was shown, or its wait has changed.",
@@ -44,7 +45,7 @@ export const describeJob: Describe = (name, { now }) =>
 /** Read these before what the page shows. A change in between then causes a refusal, and not a wrong action. */
 export async function readJobFacts(engine: Engine, job: JobPlace) {
   const [marks, rewind] = await Promise.all([
-    readMarks(engine, job, "attempts", "retried_after", "finished_at", "blocked"),
+    readMarks(engine, job, "attempts", "retried_after", "finished_at", "blocked", FROM_HISTORY_FIELD),
     new StepCommands(engine, job).readFields([FIELD.epoch, FIELD.from]),
   ]);
   const { state, status, retried_after: retriedAfter } = marks;
@@ -58,6 +59,7 @@ export async function readJobFacts(engine: Engine, job: JobPlace) {
     hasSteps: String(marks.hasSteps),
     active: state === "active" ? "true" : "",
     runs: marks.attempts ?? "",
+    ...(marks[FROM_HISTORY_FIELD] !== undefined && { past: "true" }),
   };
 }
 

@@ -2,6 +2,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type JobPlace, readFields } from "../../features/command/job-place.ts";
+import { FROM_HISTORY_FIELD } from "../../features/job/job-marks.ts";
 import {
   byStart,
   FIELD,
@@ -46,10 +47,10 @@ export class OutlineCache {
     this.#engine = engine;
   }
 
-  /** Returns text that changes whenever the job's state or journal does. */
+  /** Returns text that changes whenever the job's state or journal does, and when it leaves memory. */
   async readStamp(job: JobPlace): Promise<string> {
     const values = await Promise.all([
-      readFields(this.#engine, job, "state", "attempts", "finished_at"),
+      readFields(this.#engine, job, "state", "attempts", "finished_at", FROM_HISTORY_FIELD),
       new StepCommands(this.#engine, job).readFields(MARKS),
     ]);
     return digest(values);

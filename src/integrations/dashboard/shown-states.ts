@@ -23,7 +23,10 @@ export function jobFilterOf({ state, ...conditions }: ShownFilter): JobFilter {
   return state === "retrying" ? { ...conditions, retrying: true } : { ...conditions, ...(state && { state }) };
 }
 
-/** Reads one page. Unless `from` is given, finished jobs are listed newest first, and others in queue order. */
+/**
+ * Reads one page of the jobs in memory, which the counts and bulk actions also see. Unless `from` is given, finished
+ * jobs are listed newest first, and others in queue order.
+ */
 export function searchShown(
   queue: QueueCore,
   filter: ShownFilter,
@@ -37,5 +40,5 @@ export function searchShown(
   if (state === "retrying" && filter.tag === undefined)
     return searchRetryIndex(queue[CONTEXT], jobFilterOf(filter), options);
   const { from = state === "dead" || state === "completed" ? "last" : "first" } = options;
-  return queue.searchJobs(jobFilterOf(filter), { ...options, from });
+  return queue.searchJobs(jobFilterOf(filter), { ...options, from, source: "memory" });
 }

@@ -50,11 +50,11 @@ function Legend({ lines }: { lines: Line[] }) {
   );
 }
 
-function Mailbox({ messages, messageCount, state }: Run) {
+function Mailbox({ messages, messageCount, state, past }: Run) {
   return (
     <div class="card-foot">
       <strong>{plural(messageCount, "unread message")}</strong>
-      {state === "dead" && <p class="muted">Kept for a retry of this job, and deleted with it.</p>}
+      {state === "dead" && !past && <p class="muted">Kept for a retry of this job, and deleted with it.</p>}
       {messages.map(({ number: key, name, sentAt }) => (
         <p key={key} class="row spread">
           <code class="clip">{name}</code>

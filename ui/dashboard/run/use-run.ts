@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useStore } from "../../component/store.ts";
-import { isLive, type Output, type Reading, read, revision } from "../api.ts";
+import { type Input, isLive, type Output, pollDelay, type Reading, read, revision } from "../api.ts";
 
 /** How often the run view polls. The server reads no steps while the run is unchanged. */
 const POLL_MS = 2000;
@@ -14,7 +14,7 @@ export interface RunReading extends Reading<Output<"run">> {
 
 /** `run` is undefined once the job is gone. It stays the same object while the job is unchanged. */
 export function useRun(
-  { queue, id }: { queue: string; id: string },
+  { queue, id, ending }: Pick<Input<"run">, "queue" | "id" | "ending">,
   { isPaused = false, isChild = false },
 ): RunReading {
   const [state, setState] = useState<Reading<Output<"run">>>({});
@@ -31,22 +31,20 @@ export function useRun(
     async function load() {
       const known = latest.current;
       const stamp = wholeNames && known?.run?.hasShortNames ? undefined : known?.stamp;
-      const result = await read("run", { queue, id, stamp, wholeNames }).catch((error: Error) => error);
+      const result = await read("run", { queue, id, ending, stamp, wholeNames }).catch((error: Error) => error);
       if (!isCurrent) return;
-      if (result instanceof Error) {
-        setState({ data: known, error: result });
-        return schedule(POLL_MS);
-      }
-      latest.current = known && result.stamp === stamp ? { ...known, now: result.now } : result;
-      setState({ data: latest.current });
+      const isError = result instanceof Error;
+      if (!isError) latest.current = known && result.stamp === stamp ? { ...known, now: result.now } : result;
+      setState({ data: latest.current, error: isError ? result : undefined });
       // Each change costs a read of all the steps, so a large run that is changing is polled less often.
-      schedule(result.run?.pollMs ?? POLL_MS);
+      const ms = pollDelay(result, (isError ? undefined : result.run?.pollMs) ?? POLL_MS);
+      if (ms !== undefined) schedule(ms);
     }
     void load();
     return () => {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [queue, id, version, isPaused, wholeNames]);
+  }, [queue, id, ending, version, isPaused, wholeNames]);
   return { ...state, loadNames: () => setWholeNames(true) };
 }

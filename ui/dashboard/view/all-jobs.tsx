@@ -8,6 +8,7 @@ import { SHOWN_STATES, type ShownState } from "../format.ts";
 import { JobLink, Loaded, Pager, StateBadge, Time } from "../parts.tsx";
 import { go, href, hrefWith, useView } from "../route.ts";
 import { SearchBox } from "../search-box.tsx";
+import { laneColumn } from "./job-columns.tsx";
 
 const ALL = Object.keys(SHOWN_STATES) as ShownState[];
 
@@ -78,16 +79,7 @@ export function AllJobs() {
                     ),
                   ],
                   (states.length > 1 || search !== undefined) && ["State", (job) => <StateBadge {...job} />],
-                  rows.some((job) => job.lane) && [
-                    "Lane",
-                    (job) =>
-                      job.lane && (
-                        <a class="clip" href={hrefWith({ lane: job.lane })}>
-                          {job.lane}
-                        </a>
-                      ),
-                    "desktop",
-                  ],
+                  laneColumn(rows),
                   [
                     "Last error",
                     ({ error, state: own }) =>

@@ -26,13 +26,20 @@ export function FindJob(input: Input<"findJob">) {
               keyOf={({ queue }) => queue}
               empty={
                 <Empty title="No job has this ID">
-                  Check the ID. Completed jobs are deleted by default. <KeepAdvice />
+                  Check the ID. Without history, completed jobs are deleted by default. <KeepAdvice />
                 </Empty>
               }
               columns={[
                 ["Job", (job) => <JobLink {...job} />],
                 ["Queue", ({ queue }) => <QueueLink queue={queue} />],
-                ["State", ({ state }) => <StateBadge state={state} />],
+                [
+                  "State",
+                  ({ state, isFromHistory }) => (
+                    <>
+                      <StateBadge state={state} /> {isFromHistory && <small>in history</small>}
+                    </>
+                  ),
+                ],
                 ["Added", (job) => <Time at={job.createdAt} />, "number desktop"],
               ]}
             />

@@ -79,6 +79,7 @@ export function FlowGraph({
 }: {
   queue: string;
   id: string;
+  ending?: number;
   title?: string;
   badge?: ComponentChildren;
 }) {

@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { Card, Code } from "../../component/surfaces.tsx";
-import { useRead } from "../api.ts";
+import { type Input, useRead } from "../api.ts";
 
 /** How often the output refreshes while its job runs. */
 const RUNNING_POLL_MS = 500;
@@ -10,7 +10,7 @@ const RUNNING_POLL_MS = 500;
 /** Within this distance of the end, the view follows new output. */
 const FOLLOW_PX = 40;
 
-export function JobOutput({ isRunning, ...place }: { queue: string; id: string; isRunning: boolean }) {
+export function JobOutput({ isRunning, ...place }: Input<"output"> & { isRunning: boolean }) {
   const { data } = useRead("output", place, isRunning ? RUNNING_POLL_MS : undefined);
   const frame = useRef<HTMLDivElement>(null);
   const view = frame.current?.firstElementChild;

@@ -68,15 +68,21 @@ export function filterOf({
 /** The field Until names a whole minute. */
 const MINUTE_END_MS = 59_999;
 
+/** The parameters for the fields From and Until, of those that are filled in. */
+export function periodOf({ since, until }: Params): Params {
+  return {
+    ...(since && { since: String(new Date(since).getTime()) }),
+    ...(until && { until: String(new Date(until).getTime() + MINUTE_END_MS) }),
+  };
+}
+
 /** The parameters that a submitted form changes. */
 function changesOf({ field = "", text, since, until, retrying, blocked, cleanUp }: Params): Params {
   const changes: Params = retrying ? { retrying } : {};
   if (blocked) Object.assign(changes, { blocked, waitKind: undefined, state: "scheduled" });
   if (cleanUp) Object.assign(changes, { cleanUp, state: cleanUp === "running" ? "all" : "dead" });
   if (text) Object.assign(changes, { id: undefined, [field]: text });
-  if (since) changes["since"] = String(new Date(since).getTime());
-  if (until) changes["until"] = String(new Date(until).getTime() + MINUTE_END_MS);
-  return changes;
+  return { ...changes, ...periodOf({ since, until }) };
 }
 
 /** An ID needs no field, and replaces all other filters. So does a custom ID, unless a field was chosen for it. */
@@ -91,7 +97,8 @@ async function search(event: Event, queue: string): Promise<void> {
   const link = hrefWith(changesOf({ ...values, field, text }));
   if (text === "") return go(link);
   const isId = field === "id" || isJobId(text);
-  const jobs = isId || selectedIndex > 0 ? [] : await read("findJob", { queue, id: text }).catch(() => []);
+  const jobs =
+    isId || selectedIndex > 0 ? [] : await read("findJob", { queue, id: text, reach: "memory" }).catch(() => []);
   go(isId || jobs.length > 0 ? href("jobs", { queue, state: "all", id: text }) : link);
 }
 

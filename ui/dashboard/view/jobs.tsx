@@ -11,6 +11,8 @@ import { Action } from "../dialog.tsx";
 import { number, optionalDuration, SHOWN_STATES, type ShownState } from "../format.ts";
 import { JobLink, Loaded, Pager, Stat, StateBadge, Time } from "../parts.tsx";
 import { hrefWith, useView } from "../route.ts";
+import { JobWithId } from "../search-box.tsx";
+import { errorColumn, laneColumn, PhoneError } from "./job-columns.tsx";
 import { filterOf, JobSearch } from "./job-search.tsx";
 import { NotKeptNotice } from "./retention.tsx";
 import { StepCounts } from "./step-counts.tsx";
@@ -57,40 +59,19 @@ function Due({ dueAt, waitKind, blocked }: Job) {
 
 function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job> | false)[] {
   const [timeLabel, timeField] = VIEWS[state ?? "pending"].time;
-  const hasErrors = jobs.some((job) => job.error);
   return [
     [
       "Job",
       (job) => (
         <>
           <JobLink {...job} queue={queue} />
-          {job.error && (
-            <small class={`activity phone-only ${state === "completed" ? "" : "toned bad"}`}>{job.error}</small>
-          )}
+          <PhoneError {...job} />
         </>
       ),
     ],
     state === undefined && ["State", (job) => <StateBadge {...job} />],
-    hasErrors && [
-      "Last error",
-      ({ error }) =>
-        error && (
-          <span class={state === "completed" ? "clip muted" : "clip toned bad"} title={error}>
-            {error}
-          </span>
-        ),
-      "fill desktop",
-    ],
-    jobs.some((job) => job.lane) && [
-      "Lane",
-      ({ lane }) =>
-        lane && (
-          <a class="clip" href={hrefWith({ lane })}>
-            {lane}
-          </a>
-        ),
-      "desktop",
-    ],
+    errorColumn(jobs),
+    laneColumn(jobs),
     jobs.some((job) => job.priority) && ["Priority", (job) => job.priority, "number desktop"],
     ["Attempts", (job) => job.stepAttempts ?? job.attempt, "number desktop"],
     jobs.some((job) => job.attempts !== (job.stepAttempts ?? job.attempt)) && [
@@ -183,10 +164,17 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
       {canCancel && <CancelAction {...filter} selected={selected} everything={everything} />}
     </>
   );
+  // The search form has looked for this ID only in memory.
+  const mayBeId = filter.id ?? filter.payload;
   const empty = isFiltered ? (
     <Empty title="No matching jobs">
       Examined {number(scanned)}.{" "}
       {reading.data?.cursor ? "Go to the next page to keep searching." : "Try another state or fewer filters."}
+      {mayBeId && (
+        <span class="row links">
+          <JobWithId queue={filter.queue} id={mayBeId} />
+        </span>
+      )}
     </Empty>
   ) : (
     <Empty title={state ? "No jobs in this state" : "No jobs"}>{state && MEANINGS[state]}</Empty>

@@ -8,6 +8,7 @@ import { changedFields } from "../changed-fields.ts";
 import { Action, Field, FormDialog } from "../dialog.tsx";
 import { number, plural } from "../format.ts";
 import type { Params } from "../route.ts";
+import { HistoryKeeps, useHistories } from "./history-notes.tsx";
 
 type Status = Output<"queue">;
 
@@ -44,6 +45,7 @@ export function RetentionForm({ status }: { status: Status }) {
         Keeping jobs uses memory and lowers peak throughput. Jobs beyond these limits are deleted as new ones complete.
         This has no effect where a definition, job or worker sets <code>removeOnComplete</code>.
       </p>
+      <HistoryKeeps queue={queue} />
       <p class="full muted">Kept now: {keptText(retention).toLowerCase()}.</p>
       <Field
         label="Number of jobs to keep"
@@ -86,7 +88,12 @@ export function RetentionHint({ queue }: { queue: string }) {
 
 /** Shown only for a queue that has no completed jobs, and no setting of its own that keeps them. */
 export function NotKeptNotice({ status }: { status: Status | undefined }) {
-  if (status === undefined || !keepsNone(status)) return null;
+  return status && keepsNone(status) ? <NotKept status={status} /> : null;
+}
+
+/** With history, a job is not lost when it leaves memory. */
+function NotKept({ status }: { status: Status }) {
+  if (useHistories(status.name)?.all.length !== 0) return null;
   return (
     <Notice
       tone="active"

@@ -9,6 +9,7 @@ import { dateTime, exactDuration, number } from "../format.ts";
 import { Loaded, Pager, QueueLink, StateBadge, Time } from "../parts.tsx";
 import { href, useView } from "../route.ts";
 import { SearchBox } from "../search-box.tsx";
+import { useHistories } from "./history-notes.tsx";
 
 function Actions({ queue, id, isPaused, next: [nextAt], seen }: Output<"schedulers">["rows"][number]) {
   const run = (change: Input<"changeScheduler">["change"]) => () =>
@@ -66,7 +67,8 @@ function NextRuns({ next }: { next: number[] }) {
   );
 }
 
-function LastRun({ queue, lastJobId, lastAt, lastJob, skippedAt, skipReason }: Output<"schedulers">["rows"][number]) {
+function LastRun({ hasHistory, ...row }: Output<"schedulers">["rows"][number] & { hasHistory: boolean }) {
+  const { queue, id, lastJobId, lastAt, lastJob, skippedAt, skipReason } = row;
   const detail = lastJob?.state === "completed" ? undefined : (lastJob?.error ?? lastJob?.activity);
   return (
     <>
@@ -75,7 +77,18 @@ function LastRun({ queue, lastJobId, lastAt, lastJob, skippedAt, skipReason }: O
           <a class="link" href={href("job", { queue, id: lastJobId })}>
             {lastAt ? <Time at={lastAt} /> : "Manual"}
           </a>{" "}
-          {lastJob ? <StateBadge {...lastJob} /> : <small>no longer stored</small>}
+          {lastJob ? (
+            <StateBadge {...lastJob} />
+          ) : (
+            <small>{hasHistory ? "no longer in memory" : "no longer stored"}</small>
+          )}
+        </div>
+      )}
+      {hasHistory && (
+        <div>
+          <a class="link" href={href("history", { queue, scheduler: id })} aria-label={`Past runs of ${id}`}>
+            Past runs
+          </a>
         </div>
       )}
       {detail && (
@@ -95,6 +108,7 @@ function LastRun({ queue, lastJobId, lastAt, lastJob, skippedAt, skipReason }: O
 export function Schedulers({ queue }: { queue?: string }) {
   const { isReadOnly } = useStore(viewer);
   const { search, cursor: start } = useView().params;
+  const recorded = useHistories(queue)?.shown ?? [];
   return (
     <Card title="Recurring jobs" tools={<SearchBox name="search" label="Scheduler ID or job name" />}>
       <Loaded of={useRead("schedulers", { queue, search, cursor: start }, 10_000)}>
@@ -138,7 +152,7 @@ export function Schedulers({ queue }: { queue?: string }) {
                   "Next runs, in your time zone",
                   ({ next, isPaused }) => (isPaused ? <Badge tone="pending">Paused</Badge> : <NextRuns next={next} />),
                 ],
-                ["Last run", (row) => <LastRun {...row} />, "wrap whole"],
+                ["Last run", (row) => <LastRun {...row} hasHistory={recorded.includes(row.queue)} />, "wrap whole"],
                 [
                   "Runs",
                   ({ fired, skipped }) => (

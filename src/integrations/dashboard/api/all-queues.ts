@@ -61,7 +61,7 @@ export async function scanQueues<State extends ShownState, Row>(
 ): Promise<{ rows: Row[]; cursor: string | undefined }> {
   const text = search.trim();
   const part = text.toLowerCase();
-  const exact = text === "" ? [] : await lookUpJob(services, { id: text, skipsHistory: true });
+  const exact = text === "" ? [] : await lookUpJob(services, { id: text, reach: "holder" });
   const rows = cursor === undefined ? await exactRows(exact) : [];
   if (isJobId(text)) return { rows, cursor: undefined };
   const exactIds = new Set(exact.map(({ id, queue }) => id + queue));

@@ -1,6 +1,7 @@
 /** Which facts each action depends on. The forms for limits have theirs in `settings-endpoint.ts`. */
 
 import { readEach, readFields } from "../../../features/command/job-place.ts";
+import { listObjections } from "../../../features/history/history-restore.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { internalName } from "../../../features/steps/reading.ts";
@@ -8,6 +9,7 @@ import { isValidId } from "../../../protocol/id.ts";
 import type { Facts } from "../facts.ts";
 import { whileUnchanged } from "../job-condition.ts";
 import { describeJob, owedUndos, payloadFacts, readJobFacts, stepFacts } from "../job-facts.ts";
+import { readAnywhere } from "../past-jobs.ts";
 import { selectionFacts } from "../selection-facts.ts";
 import { assertUnredacted, type Basis, type Services } from "./endpoint.ts";
 import { schedulerFacts } from "./schedulers.ts";
@@ -53,6 +55,28 @@ async function readNamed(
   return { ...facts, ...stepFacts(read.journal), ...(read.state !== "dead" && owedUndos(read.journal).seen) };
 }
 
+/**
+ * Compares a retry with history if its page showed a past job. One that showed the job in memory is refused once that
+ * is gone, so that it cannot bring back what a colleague has removed.
+ */
+function alsoFromHistory<Input extends { queue: string; id: string; force?: boolean }>(
+  basis: Basis<Input>,
+  isRetry: (input: Input) => boolean = () => true,
+): Basis<Input> {
+  return {
+    ...basis,
+    async read(queue, input, services) {
+      if (services.seen?.["past"] === undefined || !isRetry(input)) return await basis.read(queue, input, services);
+      const facts = await readAnywhere(services, input, (own) => basis.read(queue, input, own));
+      if (input.force !== true) return facts;
+      // `force` overrides every objection, so the operator must have seen them all.
+      return { ...facts, objections: (await listObjections(queue[CONTEXT], input.id)).join() };
+    },
+  };
+}
+
+const RETRIES: readonly string[] = ["retry", "rerun", "retryCleanUp"];
+
 const BY_CHANGE: Readonly<Record<string, string[]>> = {
   promote: ["runs"],
   tryBlocked: ["runs"],
@@ -66,14 +90,17 @@ interface Step {
 }
 
 export const ON_JOB = {
-  change: ofJob<{ id: string; change: string }>(({ change }) => BY_CHANGE[change] ?? []),
+  change: alsoFromHistory(
+    ofJob<{ queue: string; id: string; change: string }>(({ change }) => BY_CHANGE[change] ?? []),
+    ({ change }) => RETRIES.includes(change),
+  ),
   edit: ofJob(() => ["hasSteps", "payload"]),
   send: ofJob<{ id: string; name: string }>(({ name }) => [`wait:${name}`]),
   // It ends all of the job's sleeps, so none may have begun since.
   endSleep: ofJob(() => ["runs"]),
   completeStep: ofJob<Step>(({ step }) => [`step:${step}`]),
   completeUndo: ofJob<Step>(({ step }) => [`step:${internalName("undo", step)}`]),
-  retry: ofJob(() => []),
+  retry: alsoFromHistory(ofJob<{ queue: string; id: string }>(() => [])),
 };
 
 /** A bulk action on all matches has its count and `until` instead. */

@@ -8,7 +8,7 @@ import { isStepChild } from "../../../features/flow/read/step-child.ts";
 import { readCandidate } from "../../../features/search/job-summary.ts";
 import { readOutline, StepCommands } from "../../../features/steps/reading.ts";
 import { WorkTimeReader } from "../work-time.ts";
-import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+import { JOB, queueEndpoint, type Services } from "./endpoint.ts";
 
 const NODES_MAX = 150;
 const EDGES_MAX = 400;
@@ -26,7 +26,7 @@ type Place = ParentName & { state?: string; key?: string | undefined };
  * The jobs connected to one job: unfinished ones first, then the nearest. Edges lead from a child to the parent that
  * waits for it. A node's `collapsed` counts its completed children that are left out.
  */
-export const flow = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
+export const flow = queueEndpoint(JOB, async (queue, { id }, services) => {
   const unfinished: Place[] = [{ id, queueName: queue.name }];
   const finished: Place[] = [];
   const nodes = new Map<string, Awaited<ReturnType<typeof readNode>>>();

@@ -7,7 +7,7 @@ import { type OutputEntry, parseOutputEntry, stepOfPart } from "../../../feature
 import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { outputKey } from "../../../transition/store/keys.ts";
 import { decodeText, previewOf } from "../payload-text.ts";
-import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+import { JOB, queueEndpoint, type Services } from "./endpoint.ts";
 import { codecOf } from "./job-details.ts";
 
 /** The most entries that are shown, and their stored size apart from the first. */
@@ -15,7 +15,7 @@ const ENTRIES_MAX = 2000;
 const BYTES_MAX = 64 * 1024;
 
 /** The output that no reset has discarded, as one text for each stretch of a step or of the handler's own code. */
-export const output = queueEndpoint({ id: TEXT }, async ({ name }, { id }, services) => {
+export const output = queueEndpoint(JOB, async ({ name }, { id }, services) => {
   const { entries, isCut } = await readEnd(services, outputKey(new QueueKeys(name).row(id)));
   let stretches: { part: string; chunks: string[] }[] = [];
   for (const { kind, part, chunk } of entries) {

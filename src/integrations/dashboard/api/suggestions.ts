@@ -49,7 +49,7 @@ export const messageSuggestions = queueEndpoint({ id: TEXT, name: TEXT }, async 
 async function latestJobs(queue: QueueCore) {
   const states = ["completed", "active", "scheduled", "pending", "dead"] as const;
   const pages = await Promise.all(
-    states.map((state) => queue.searchJobs({ state }, { limit: JOBS_MAX, from: "last" })),
+    states.map((state) => queue.searchJobs({ state }, { limit: JOBS_MAX, from: "last", source: "memory" })),
   );
   return pages.flatMap(({ jobs }) => jobs);
 }

@@ -88,12 +88,16 @@ const SCREENS: readonly Screen[] = [
   ["light", 1280],
 ];
 
+async function showAs(page: Page, [theme, width]: Screen): Promise<void> {
+  await page.setViewportSize({ width, height: 800 });
+  await page.evaluate(`document.documentElement.dataset.theme = "${theme}"`);
+}
+
 /** Runs axe on each screen, where the page must not overflow. */
 export async function expectAccessible(page: Page, screens = SCREENS): Promise<void> {
   if (await page.evaluate("!window.axe")) await page.evaluate(axe.source);
   for (const [theme, width] of screens) {
-    await page.setViewportSize({ width, height: 800 });
-    await page.evaluate(`document.documentElement.dataset.theme = "${theme}"`);
+    await showAs(page, [theme, width]);
     const violations = await page.evaluate<axe.Result[]>(
       "axe.run({ resultTypes: ['violations'] }).then((all) => all.violations)",
     );
@@ -107,12 +111,16 @@ export async function expectAccessible(page: Page, screens = SCREENS): Promise<v
   }
 }
 
-/** Returns a function that waits for some texts, checks accessibility and takes a picture for `ECHOMQ_SCREENSHOTS`. */
+/** Returns a function that waits for some texts, checks accessibility and takes pictures for `ECHOMQ_SCREENSHOTS`. */
 export function stagesOf(page: Page) {
   return async (name: string, ...texts: string[]) => {
     for (const text of texts) await controls(page).see(text);
     await expectAccessible(page);
     const folder = process.env["ECHOMQ_SCREENSHOTS"];
-    if (folder !== undefined) await page.screenshot({ path: `${folder}/${name}.png` });
+    if (folder === undefined) return;
+    for (const screen of SCREENS) {
+      await showAs(page, screen);
+      await page.screenshot({ path: `${folder}/${name}-${screen[0]}.png`, fullPage: true });
+    }
   };
 }
