@@ -10,6 +10,7 @@ import { VirtualClock } from "../../integrations/testing/virtual-clock.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import { SILENT_LOGGER } from "../terminal/host-logger.ts";
+import { BILLING_MS, MONTH_MS, MONTHS, startInvoices } from "./past-invoices.ts";
 import { SampleShop } from "./sample-shop.ts";
 import { startStudio } from "./studio-workflows.ts";
 
@@ -22,7 +23,7 @@ const TICK_MS = 40;
 /** Starts the workload. Closing stops its clock, which stops everything else. */
 export async function startDemo(): Promise<{ engine: Engine; close(): Promise<void> }> {
   const real = nodePorts();
-  const clock = new VirtualClock({ now: real.clock.now() - HISTORY_MS - EARLY_MS });
+  const clock = new VirtualClock({ now: real.clock.now() - HISTORY_MS - EARLY_MS - MONTHS * MONTH_MS });
   const engine = new EmbeddedEngine({
     ports: { ...real, clock, later: (action) => clock.later(action), logger: SILENT_LOGGER, processName: "demo" },
   });
@@ -33,6 +34,11 @@ export async function startDemo(): Promise<{ engine: Engine; close(): Promise<vo
     if (behindMs > 2 * HISTORY_MS) clock.shift(behindMs);
     else await clock.advance(behindMs);
   };
+  const invoices = startInvoices(engine);
+  for (let month = 0; month < MONTHS; month++) {
+    await Promise.all([invoices, clock.advance(BILLING_MS)]);
+    clock.shift(MONTH_MS - BILLING_MS);
+  }
   const [goOn] = await Promise.all([startStudio(engine), clock.advance(EARLY_RUN_MS)]);
   clock.shift(EARLY_MS - EARLY_RUN_MS);
   await Promise.all([new SampleShop(engine).open(), goOn(), catchUp()]);
