@@ -2,11 +2,11 @@
 
 import { defineQueue, typed } from "echomq";
 
-const kept = { age: "400d" };
 export const billing = defineQueue("billing", {
   workflows: { month: { messages: { paid: typed() }, ifExhausted: "block" } },
   tags: ({ customer }) => [`customer:${customer}`],
-  defaultJobOptions: { timeout: "1m", removeOnComplete: kept, removeOnFail: kept },
+  defaultJobOptions: { timeout: "1m" },
+  history: { age: "400d" },
 });
 
 export function subscribe(queue, { customer, startDate, tz }) {
