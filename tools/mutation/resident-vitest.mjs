@@ -71,18 +71,3 @@ export class ResidentVitest {
     });
   }
 }
-
-export function hasPassed({ hangs, loops, failure }) {
-  return !hangs && !loops && failure === undefined;
-}
-
-/** Groups the tests of one file that take a similar time, in the order of each group's first test. */
-export function batchesOf(tests) {
-  const batches = new Map();
-  for (const { id, fileName, timeSpentMs } of tests) {
-    const key = `${fileName} ${Math.floor(Math.log10(timeSpentMs / 3 + 1))}`;
-    const { testIds = [], timeoutMs = 1000 } = batches.get(key) ?? {};
-    batches.set(key, { file: fileName, testIds: [...testIds, id], timeoutMs: timeoutMs + 3 * timeSpentMs });
-  }
-  return [...batches.values()];
-}

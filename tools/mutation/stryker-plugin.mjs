@@ -7,7 +7,8 @@
  */
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { batchesOf, hasPassed, ResidentVitest } from "./resident-vitest.mjs";
+import { batchesOf, hasPassed } from "./batches.ts";
+import { ResidentVitest } from "./resident-vitest.mjs";
 
 /** The tests that the dry run found, quickest first. */
 const TESTS = "mutation-tests.json";
