@@ -34,7 +34,8 @@ export class ResidentVitest {
   async run(request) {
     if (this.#ended === undefined) {
       this.#ended = this.#vitest.runTestSpecifications(this.#specifications.slice(0, 1));
-      await this.#nextMessage();
+      const started = await Promise.race([this.#nextMessage(), this.#ended]);
+      if (started !== "ready") throw new Error("The worker did not start", { cause: started.unhandledErrors[0] });
     }
     // The worker cannot interrupt an endless loop in code that has no mutants.
     const start = process.cpuUsage();

@@ -9,7 +9,7 @@
 
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasPassed } from "./batches.ts";
 import { describeMutant, reportOf, type Verdict } from "./report.ts";
@@ -92,6 +92,7 @@ async function runRound(files: readonly string[], budgetMs: number): Promise<voi
     covered.set(file, await saved(file, () => coverageOf(tester, file)));
   });
   const allTests = [...covered.values()].flatMap(({ tests }) => tests);
+  if (allTests.length === 0) throw new Error("No test has passed without a mutant");
   const staticIds = new Set([...covered.values()].flatMap((file) => file.staticIds));
   const reachedIds = new Set(allTests.flatMap(({ reaches }) => reaches));
   console.log(`Trying ${mutants.length} mutants with the tests of ${covered.size} files`);
@@ -115,10 +116,13 @@ async function runRounds(): Promise<void> {
   await runRound([...new Set([...near, ...allFiles])], FULL_ROUND_MS);
 }
 
-const firstTester = new Tester();
-const others = Array.from({ length: Math.min(availableParallelism(), TESTERS_MAX) - 1 }, () => new Tester());
+const firstTester = new Tester(process.cwd());
+const others = Array.from(
+  { length: Math.min(availableParallelism(), TESTERS_MAX) - 1 },
+  () => new Tester(process.cwd()),
+);
 const testers = [firstTester, ...others];
-const allFiles = (await firstTester.files()).map((path) => relative(".", path));
+const allFiles = await firstTester.files();
 await Promise.race([runRounds(), ...(plan.endsAt === undefined ? [] : [sleep(Math.max(endsAt - Date.now(), 0))])]);
 for (const tester of testers) tester.kill();
 const report = reportOf(plan, verdicts, { run: covered.size, total: allFiles.length });

@@ -4,26 +4,35 @@
  */
 
 import { type ChildProcess, fork } from "node:child_process";
-import { join, resolve } from "node:path";
+import { join, relative } from "node:path";
 import type { Outcome, Request } from "./batches.ts";
 
 export type Call = { readonly method: "files" | "endWorker" } | { readonly method: "run"; readonly request: Request };
 
 /** Takes one call at a time. */
 export class Tester {
+  readonly #folder: string;
   #child: ChildProcess | undefined;
   #reply: (result: unknown) => void = () => {};
 
-  /** Returns the absolute paths of the test files. */
+  /** Paths are relative to `folder`, which has the configuration `vitest.mutation.ts`. */
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** Returns the paths of the test files. */
   async files(): Promise<string[]> {
     const files = await this.#call({ method: "files" });
     if (files === undefined) throw new Error("Vitest did not start");
-    return files as string[];
+    return (files as string[]).map((path) => relative(this.#folder, path));
   }
 
   /** A crash counts as a hang. */
   async run(request: Request): Promise<Outcome> {
-    const outcome = await this.#call({ method: "run", request: { ...request, file: resolve(request.file) } });
+    const outcome = await this.#call({
+      method: "run",
+      request: { ...request, file: join(this.#folder, request.file) },
+    });
     return (outcome as Outcome | undefined) ?? { hangs: true, tests: [] };
   }
 
@@ -41,7 +50,10 @@ export class Tester {
   #call(call: Call): Promise<unknown> {
     const reply = Promise.withResolvers();
     this.#reply = reply.resolve;
-    this.#child ??= fork(join(import.meta.dirname, "tester-process.ts"), { serialization: "advanced" })
+    this.#child ??= fork(join(import.meta.dirname, "tester-process.ts"), {
+      cwd: this.#folder,
+      serialization: "advanced",
+    })
       .on("message", (result) => this.#reply(result))
       .on("exit", () => {
         this.#child = undefined;

@@ -8,8 +8,8 @@
 
 import { clearInterval, setInterval } from "node:timers";
 import { BroadcastChannel } from "node:worker_threads";
-import { startTests } from "@vitest/runner";
 import { TestRunner, vi } from "vitest";
+import { startTests } from "vitest/internal/browser";
 
 /** The active mutant, the time by which its tests must end, and whether the source was still running then. */
 let trial = { mutant: undefined, deadline: Infinity, loops: false };
@@ -67,14 +67,6 @@ class FileRun extends TestRunner {
   #abort() {
     this.failure ??= { testId: stryker.currentTestId, message: "The test did not end" };
     this.cancel("test-failure");
-  }
-
-  importFile(path, source) {
-    // Evaluating the file again gives its tests new state.
-    const modules = this.workerState.evaluatedModules;
-    const loaded = modules.getModuleById(path);
-    if (loaded !== undefined) modules.invalidateModule(loaded);
-    return super.importFile(path, source);
   }
 
   onBeforeRunTask(test) {
