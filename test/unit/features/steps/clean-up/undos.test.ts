@@ -7,6 +7,81 @@ import { type Code, startOrder } from "./order-fixture.ts";
 
 const CHILD = { queueName: "c", name: "book" };
 
+describe("what is undone", () => {
+  const hook: Code = ({ step, effect }) => step.onFailure("notice", effect("notice"));
+  const commit: Code = ({ step }) => step.run("ship", () => {}, { commit: true });
+  const charged: Code = ({ charge }) => charge();
+  const withoutUndo: Code = ({ step }) => step.run("look", () => {});
+  const failed: Code = ({ step, effect }) =>
+    step.run("hold", failing("full"), { attempts: 1, undo: effect("release") }).catch(() => {});
+  const called =
+    (name: string): Code =>
+    ({ step, effect }) =>
+      step.call(name, { queueName: "c", name }, { undo: effect(`un${name}`) }).catch(() => {});
+
+  const ENDINGS: Record<string, Code> = {
+    death: () => Promise.reject(new UnrecoverableError()),
+    rollback: ({ step }) => step.rollback("rejected"),
+    completion: () => {},
+  };
+
+  const CASES = [
+    { name: "a step with an undo", steps: [charged], death: ["refund"], rollback: ["refund"] },
+    { name: "a step without one", steps: [withoutUndo], death: [], rollback: [] },
+    { name: "a step that has failed", steps: [failed], death: ["release"], rollback: ["release"] },
+    { name: "a step before a commit", steps: [charged, commit], death: [], rollback: [] },
+    { name: "a step after a commit", steps: [commit, charged], death: ["refund"], rollback: ["refund"] },
+    { name: "a hook", steps: [hook, charged], death: ["refund", "notice"], rollback: ["refund"] },
+    { name: "a hook before a commit", steps: [hook, charged, commit], death: ["notice"], rollback: [] },
+    { name: "a call that has completed", steps: [called("book")], death: ["unbook"], rollback: ["unbook"] },
+    { name: "a call whose child has died", steps: [called("lock")], death: [], rollback: [] },
+  ];
+
+  it.each(
+    CASES.flatMap(({ name, steps, ...undone }) =>
+      Object.entries({ ...undone, completion: [] }).map(([ending, done]) => ({ name, steps, ending, done })),
+    ),
+  )("$name, at a $ending: $done", async ({ steps, ending, done }) => {
+    const order = await startOrder(async (tools) => {
+      for (const code of [...steps, ENDINGS[ending]!]) await code(tools);
+    });
+    order.world.worker("c", { book: () => {}, lock: ENDINGS["death"] as () => unknown });
+    const { state, cleanUp } = await order.after("10s");
+    expect({ state, done: order.done }).toEqual({ state: ending === "death" ? "dead" : "completed", done });
+    expect(cleanUp).not.toBe("failed");
+  });
+});
+
+it.each([
+  { ending: "a death", isCancelled: false, error: { message: "declined" } },
+  { ending: "a cancellation", isCancelled: true, error: { code: "cancelled" } },
+  { ending: "a death with a later cancellation", isCancelled: true, error: { message: "declined" } },
+])("a hook gets the error of $ending", async ({ isCancelled, error }) => {
+  const hook = vi.fn();
+  const order = await startOrder(async ({ step, pause }) => {
+    await step.onFailure("notice", hook);
+    await step.run("charge", () => {}, { undo: () => pause(1000) });
+    if ("code" in error) await step.wait("paid");
+    throw new UnrecoverableError("declined");
+  });
+  if (isCancelled) await order.cancel();
+  await order.after("10s");
+  expect(hook.mock.calls).toMatchObject([[{ error }]]);
+});
+
+it.each([
+  { undo: "is slow", first: (pause) => pause(2000), done: ["release", "refund"] },
+  { undo: "keeps failing", first: failing("down"), done: ["refund"] },
+])("if an undo $undo, what runs is $done", async ({ first, done }) => {
+  const order = await startOrder(async ({ step, charge, pause, effect }) => {
+    await charge();
+    await step.run("hold", () => {}, { undo: () => first(pause).then(effect("release")), backoff: "1s" });
+    throw new UnrecoverableError();
+  });
+  await order.after("2m");
+  expect(order.done).toEqual(done);
+});
+
 it("parallel steps are undone in the reverse order of their start, whenever they ended", async () => {
   const order = await startOrder(async ({ step, pause, effect }) => {
     const book = (name: string, ms: number) => step.run(name, () => pause(ms), { undo: effect(name) });
