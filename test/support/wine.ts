@@ -52,7 +52,7 @@ export function whyNoWine(): string | undefined {
   if (process.platform !== "linux" || process.arch !== "x64") return "needs Wine on Linux for x86-64";
   // Under Wine 8, V8 cannot reserve its memory and Node.js does not start.
   const [, major = 0] = /wine-(\d+)/.exec(String(spawnSync("wine", ["--version"], { env: ENV }).stdout)) ?? [];
-  return Number(major) >= 10 ? undefined : "there is no Wine 10; CONTRIBUTING.md says what to install";
+  return Number(major) >= 10 ? undefined : "there is no Wine 10; test/README.md says what to install";
 }
 
 /** Sets Wine up for the enclosing suite, and stops it afterwards. Each test file needs its own prefix. */
