@@ -34,6 +34,9 @@ const PARTS = {
   embedded: [EMBEDDED_ENGINES],
   protocol: ["protocol/index.js"],
   sandbox: ["runtime/sandbox/child/main.js"],
+  // The entry points that need no `Queue` or `Worker`: those that can open a connection, and those that cannot.
+  adapters: ["integrations/bullmq/index.js", "integrations/outbox/index.js"],
+  extras: ["integrations/ai/index.js", "low-level.js", "runtime/telemetry/prometheus.js"],
 };
 
 /** These divide only what `main` lacks, so that one which takes a few modules from an engine does not load the rest. */
