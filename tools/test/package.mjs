@@ -1,6 +1,6 @@
 /**
  * Packs the package and checks it with publint. Also checks that it contains every entry point, every page that it
- * cites, every file that its pages link to, and only the expected folders.
+ * cites, every file that its guides link to, and only the expected folders.
  */
 
 import { execFileSync } from "node:child_process";
@@ -20,11 +20,11 @@ const ALLOWED = [
   /^dist\/esm\/.+\.(?:js|d\.ts)$/,
   /^dist\/(?:cli\/main\.js|.+\.cjs)$/,
   /^dist\/integrations\/dashboard\/LICENSES\.txt$/,
-  /^(?:acl|lua|prometheus|spec)\/.+/,
-  /^docs\/.+\.(?:md|png)$/,
+  /^(?:acl|prometheus)\/.+/,
+  /^docs\/(?!internals\/|protocol\/).+\.md$/,
   /^examples\/(?!.*node_modules\/).+\.(?:md|mjs|jsx|ts|py|json|html|yaml)$/,
   /^(?:bench|clients\/python)\/README\.md$/,
-  /^(?:README|LICENSE|CHANGELOG|ARCHITECTURE|CONTRIBUTING|SECURITY)/,
+  /^(?:README|LICENSE|CHANGELOG|SECURITY)/,
 ];
 
 /**
@@ -46,7 +46,7 @@ function targetsOf(target) {
   return typeof target === "string" ? [target] : Object.values(target).flatMap(targetsOf);
 }
 
-/** The pages that the package's messages, comments and specifications cite. */
+/** The pages that the package's messages and comments cite. */
 function citedPages(paths) {
   const texts = paths
     .filter((path) => /\.(?:js|json)$/.test(path))
@@ -54,13 +54,18 @@ function citedPages(paths) {
   return [...new Set(texts.flatMap((text) => text.match(/\bdocs\/[\w/.-]+\.md\b/g) ?? []))];
 }
 
-/** The links of the package's pages that lead to no file or folder in it. */
+/** These list the repository's own pages too. A release points such links, and images, at the repository. */
+const INDEXES = ["README.md", "CHANGELOG.md", "docs/README.md"];
+
+/** The links of the guides that lead to no file or folder in the package, as it is installed from a clone. */
 function deadLinks(paths) {
   const dead = [];
-  for (const path of paths.filter((file) => file.endsWith(".md"))) {
+  for (const path of paths.filter((file) => file.endsWith(".md") && !INDEXES.includes(file))) {
     const isIncluded = (target) => {
       const isPacked = paths.some((file) => `${file}/`.startsWith(target.replace(/\/?$/, "/")));
-      if (!isPacked) dead.push(`${path} links to ${target}, which is missing from the package`);
+      if (!isPacked && !target.startsWith("docs/images/")) {
+        dead.push(`${path} links to ${target}, which is only in the repository: give its path as text`);
+      }
       return isPacked;
     };
     publishedPage(readFileSync(join(root, path), "utf8"), { path, isIncluded });
