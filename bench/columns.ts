@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { REVISION } from "../dist/protocol/revision.generated.js";
-import { MODULE_PATH } from "../tools/rust/module-path.mjs";
+import { MODULE_PATH } from "../tools/rust/module-path.ts";
 
 export interface Column {
   readonly name: string;

@@ -9,8 +9,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import * as featureList from "../src/transition/logic/claim/feature-list.ts";
 import { claimModules } from "./claim/modules.mjs";
-import { loadList } from "./claim/read-list.mjs";
 import { checkFile } from "./spec/check.mjs";
 import { classesModule } from "./spec/classes.mjs";
 import { formatted } from "./spec/format.mjs";
@@ -34,7 +34,12 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 /** Reads `spec/`, with commands sorted by group and name. */
 function readSpec() {
   const json = (path) => JSON.parse(readFileSync(join(root, path), "utf8"));
-  return { commands: readCommands(), errors: json("spec/errors.json"), keys: json("spec/keys.json"), record: json("spec/record.json") };
+  return {
+    commands: readCommands(),
+    errors: json("spec/errors.json"),
+    keys: json("spec/keys.json"),
+    record: json("spec/record.json"),
+  };
 }
 
 function versionModule() {
@@ -86,7 +91,7 @@ export async function generated(spec = readSpec()) {
     const decoders = imported.has(file) ? decoderFile(command) : undefined;
     if (decoders !== undefined) files.set(`src/features/command/reply/${file}`, decoders);
   }
-  for (const [path, text] of claimModules(await loadList(), spec)) files.set(path, text);
+  for (const [path, text] of claimModules(featureList, spec)) files.set(path, text);
   files.set("docs/protocol/command-reference.md", commandsPage(spec.commands));
   files.set("docs/reference/errors.md", errorsPage(spec.errors));
   files.set("docs/protocol/key-reference.md", keysPage(spec.keys));

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SCRIPTS } from "../../dist/storage/valkey/scripts.generated.js";
-import { MODULE_PATH } from "../../tools/rust/module-path.mjs";
+import { MODULE_PATH } from "../../tools/rust/module-path.ts";
 import { startBenchServer } from "../bench-server.mjs";
 import { Exchange, infoOf } from "../wire.ts";
 

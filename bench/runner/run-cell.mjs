@@ -7,7 +7,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import { MODULE_PATH } from "../../tools/rust/module-path.mjs";
+import { MODULE_PATH } from "../../tools/rust/module-path.ts";
 import { pin, startBenchServer, startServe } from "../bench-server.mjs";
 import { infoOf } from "../wire.ts";
 import { startDelayProxy } from "./delay-proxy.mjs";

@@ -27,7 +27,7 @@ export function lowerLayouts(edits: SourceEdits, read: ReadFile): void {
     if (declaredLayout(statement) !== undefined) edits.replace(statement, "");
     else if (ts.isImportDeclaration(statement)) dropImports(edits, statement, layouts);
     else {
-      for (const node of nodesIn(statement).filter(isVariableUse)) {
+      for (const node of nodesIn(statement).filter(ts.isIdentifier).filter(isVariableUse)) {
         const names = layouts.get(node.text);
         if (names !== undefined) lowerUse(edits, node, names);
         else if (node.text === "layout" && ts.isCallExpression(node.parent)) refuse(node.parent, FORM);
@@ -54,7 +54,9 @@ function layoutsOf(file: ts.SourceFile, read: ReadFile): Layouts {
 
 function declaredLayout(statement: ts.Statement): { name: string; call: ts.CallExpression } | undefined {
   if (!ts.isVariableStatement(statement)) return undefined;
-  const [{ name, initializer: call }] = statement.declarationList.declarations;
+  const [declaration] = statement.declarationList.declarations;
+  if (declaration === undefined) return undefined;
+  const { name, initializer: call } = declaration;
   if (call === undefined || !ts.isCallExpression(call) || call.expression.getText() !== "layout") return undefined;
   if (!/^[A-Z_]+$/.test(name.getText())) refuse(name, "Name a layout in capitals.");
   return { name: name.getText(), call };

@@ -48,9 +48,9 @@ export function nodesIn(parent: ts.Node, nodes: ts.Node[] = []): ts.Node[] {
   return nodes;
 }
 
-/** Whether a node reads a variable, as opposed to declaring one or naming a property. */
-export function isVariableUse(node: ts.Node): node is ts.Identifier {
-  if (!ts.isIdentifier(node) || ts.isImportSpecifier(node.parent)) return false;
+/** Whether a name reads a variable, as opposed to declaring one or naming a property. */
+export function isVariableUse(node: ts.Identifier): boolean {
+  if (ts.isImportSpecifier(node.parent)) return false;
   return ts.isShorthandPropertyAssignment(node.parent) || !("name" in node.parent && node.parent.name === node);
 }
 

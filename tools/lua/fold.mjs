@@ -122,7 +122,7 @@ function foldedConcatenation(left, right) {
 export const unpacked = (node) =>
   node?.callee?.name === "unpack" && node.values.length === 1 ? node.values[0] : undefined;
 
-/** Returns the items of a list literal. The `nil`s of an empty one only reserve room (tighten.mjs). */
+/** Returns the items of a list literal. The `nil`s of an empty one only reserve room (tighten.ts). */
 export const itemsOf = (list) => list.items.filter(({ value }) => value.text !== "nil");
 
 /** A spread list literal becomes arguments. `math.min` and `math.max` of two atoms become a comparison. */

@@ -6,7 +6,7 @@
  */
 
 import { cargo, LACKING, run } from "./cargo.mjs";
-import { MODULE_PATH } from "./module-path.mjs";
+import { MODULE_PATH } from "./module-path.ts";
 
 function build() {
   const isFresh = run(process.execPath, ["tools/rust/generate.mjs"]).status === 0;

@@ -5,7 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { TARGET_FOLDER } from "./module-path.mjs";
+import { TARGET_FOLDER } from "./module-path.ts";
 
 const root = join(fileURLToPath(import.meta.url), "../../..");
 

@@ -13,7 +13,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { packedOf } from "../release/npm-pack.mjs";
 import { repositoryFields, repositoryUrl } from "../release/published-page.mjs";
-import { MODULE_PATH } from "./module-path.mjs";
+import { MODULE_PATH } from "./module-path.ts";
 
 const root = join(fileURLToPath(import.meta.url), "../../..");
 

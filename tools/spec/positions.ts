@@ -25,7 +25,8 @@ export function positionTables(commands: readonly Command[]): Map<string, string
 
 /** One optional key is named after its type. The base key's type is empty. */
 function nameOfMoreKeys(types: readonly string[]): string {
-  return types.length === 1 && /^\w*$/.test(types[0]) ? types[0] || "base" : "more";
+  const [type = ""] = types;
+  return types.length === 1 && /^\w*$/.test(type) ? type || "base" : "more";
 }
 
 /** `src/transition/positions.generated.ts` */

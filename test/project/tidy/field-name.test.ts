@@ -13,7 +13,7 @@ it("no transition indexes an HMGET reply with a number", () => {
     const reads = [...text.matchAll(/\b(\w+)\[\d+\](?! = )/g)].filter(([, name]) => names.has(name));
     return reads.map(([read]) => `${path}: ${read}`);
   });
-  expect(numbered, "name the position with a constant, which the build inlines").toEqual([]);
+  expect(numbered, "destructure the reply, or name its positions with a layout").toEqual([]);
 });
 
 it("no client indexes a reply with a number", () => {

@@ -1,7 +1,7 @@
-/** A command's keys and arguments are read by their names in `spec/` (docs/internals/transitions.md). */
+/** Transitions use names instead of positions, from `spec/`, a pattern or a layout (docs/internals/transitions.md). */
 
 import { expect, it } from "vitest";
-import { readText, trackedFiles } from "./repository.ts";
+import { hits, readText, trackedFiles } from "./repository.ts";
 
 /** The transitions, and the client code that takes their calls apart. */
 const READERS = /^src\/(?:transition\/[^.]+|storage\/valkey\/call\/pending-call|.*\/job-book)\.ts$/;
@@ -31,4 +31,18 @@ it("no key or argument is read by a bare number, where positions.generated.ts ha
 
 it("an offset within a repeated group has a name from the spec, or its value is named at once", () => {
   expect(linesWhere((line) => BARE_OFFSET.test(line) && !BINDING.test(line))).toEqual([]);
+});
+
+const transitions = () => trackedFiles().filter((path) => /^src\/transition\/[^.]+\.ts$/.test(path));
+
+it("a transition appends with push", () => {
+  const appends = transitions().flatMap((path) => hits(path, readText(path), /([\w.]+)\[\1\.length\] = /g));
+  expect(appends).toEqual([]);
+});
+
+it("no transition indexes a list with a hand-written constant", () => {
+  const numbers = transitions().flatMap((path) => readText(path).match(/(?<=const )[A-Z_]+(?= = \d+;)/g) ?? []);
+  const index = new RegExp(`[\\w\\])]\\[(?:${numbers.join("|")})\\]`);
+  const reads = transitions().flatMap((path) => hits(path, readText(path), index));
+  expect(reads, "destructure the list, or name its positions with a layout").toEqual([]);
 });

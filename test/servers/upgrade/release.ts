@@ -13,7 +13,7 @@ import type * as Api from "../../../src/index.ts";
 import type * as Codec from "../../../src/integrations/codec/index.ts";
 import type * as Testing from "../../../src/integrations/testing/index.ts";
 import { buildRelease, COMMITS } from "../../../tools/release/build-release.mjs";
-import { MODULE_PATH, TARGET_FOLDER } from "../../../tools/rust/module-path.mjs";
+import { MODULE_PATH, TARGET_FOLDER } from "../../../tools/rust/module-path.ts";
 import { root } from "../../project/tidy/repository.ts";
 
 export type Release = keyof typeof COMMITS;

@@ -1,7 +1,7 @@
 /** Finds the native module that `npm run build:native` built, or explains why it is missing. */
 
 import { existsSync } from "node:fs";
-import { MODULE_PATH } from "../../../tools/rust/module-path.mjs";
+import { MODULE_PATH } from "../../../tools/rust/module-path.ts";
 
 /** The path of the module. */
 export function nativeModule(): string {

@@ -7,7 +7,7 @@ import {
   PREFETCH_FIELDS,
   RATED_PREFETCH_FIELDS,
 } from "../../../src/transition/logic/claim/feature-list.ts";
-import { resolveFeatures } from "../../../tools/claim/read-list.mjs";
+import { resolveFeatures } from "../../../tools/claim/read-list.ts";
 import { readJson } from "../../project/tidy/repository.ts";
 
 const spec = { keys: readJson("spec/keys.json"), record: readJson("spec/record.json") };

@@ -1,7 +1,7 @@
 /** What the compiler's Lua becomes before it is linked: fewer steps, and the same meaning. */
 
 import { describe, expect, it } from "vitest";
-import { tightened } from "../../../tools/lua/tighten.mjs";
+import { tightened } from "../../../tools/lua/tighten.ts";
 
 describe("string concatenations", () => {
   it("are merged into one", () => {

@@ -3,6 +3,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { layout } from "../../layout.ts";
 import type { Rate } from "../../store/limits/rate-arithmetic.ts";
 import type { Features } from "./features.generated.ts";
 
@@ -12,15 +13,9 @@ export const SCANS_MAX = 1000;
 /** Maximum payload bytes per reply, unless a single job is larger. */
 export const PAYLOAD_MAX = 1048576;
 
-/** Positions in a job's entry in {@link Claim.jobs}, after its ID. */
-export const CLAIMED_TOKEN = 1;
-export const CLAIMED_PAYLOAD = 2;
-export const CLAIMED_NAME = 3;
-export const CLAIMED_OPTIONS = 4;
-export const CLAIMED_LANE = 5;
-export const CLAIMED_STALLED = 6;
-export const CLAIMED_DEFERRED = 7;
-export const CLAIMED_WIDTH = 8;
+/** A job's entry in {@link Claim.jobs}. */
+export const CLAIMED = layout(["id", "token", "payload", "name", "options", "lane", "stalled", "deferred"]);
+export const CLAIMED_WIDTH = CLAIMED.all.length;
 
 export interface Claim {
   readonly base: Bytes;

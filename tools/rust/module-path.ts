@@ -1,9 +1,8 @@
 /** Locates the built module, which is outside the source tree. */
 
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 
-const root = join(fileURLToPath(import.meta.url), "../../..");
+const root = join(import.meta.dirname, "../..");
 
 /** Cargo's target folder. */
 export const TARGET_FOLDER = join(root, "node_modules/.cache/echomq/native/target");

@@ -1,8 +1,39 @@
-/** Loads the list of claim-time features, checks each entry against its file and `spec/`, and completes it. */
+/** Checks each entry in the list of claim-time features against its file and `spec/`, and completes it. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { ts } from "../lua/typescript.ts";
+import type { ClaimFeature } from "../../src/transition/logic/claim/feature-list.ts";
+
+/** The parts of spec/keys.json and spec/record.json that entries refer to. */
+interface Spec {
+  readonly keys: { readonly types: readonly { type: string; valkey: string; doc: string }[] };
+  readonly record: { readonly fields: readonly { name: string }[] };
+}
+
+/** A feature's key, with the text of the calls that read it. */
+interface ResolvedKey {
+  readonly name: string;
+  readonly count: number;
+  readonly isTriedFirst: boolean | undefined;
+  readonly probe: string | undefined;
+  readonly lengthCommand: string | undefined;
+  readonly exists: string;
+  readonly existsWithSettings: string | undefined;
+}
+
+type Defaulted = "meta" | "jobFields" | "state" | "passState" | "allows" | "when";
+
+/** An entry as the generator reads it. */
+interface Feature extends Omit<ClaimFeature, Defaulted | "keys" | "hooks">, Required<Pick<ClaimFeature, Defaulted>> {
+  readonly keys: readonly ResolvedKey[];
+  readonly position: string | undefined;
+  readonly hooks: Readonly<Record<string, string | undefined>>;
+  readonly blocker: { readonly field: string | undefined; readonly keys: readonly string[] };
+  readonly imports: Readonly<Record<string, string>>;
+}
+
+/** Throws for the entry that is being checked. */
+type Expect = (isMet: boolean, problem: string) => asserts isMet;
 
 const LOGIC = fileURLToPath(new URL("../../src/transition/logic/", import.meta.url));
 
@@ -12,7 +43,7 @@ const PROPERTIES =
   );
 
 /** The parameters that each hook may take. */
-const HOOKS = {
+const HOOKS: Record<string, string[]> = {
   readSettings: ["s", "base", "features", "stored"],
   allowJobs: ["s", "claim", "want"],
   holdJob: ["s", "claim", "pass", "id", "job"],
@@ -27,23 +58,16 @@ const HOOKS = {
 const RESTRICTING_HOOKS = ["allowJobs", "holdJob", "chargeJob", "isBlocked"];
 const KEY_PARAMETERS = ["s", "base", "features"];
 
-const LENGTH_COMMANDS = { zset: "ZCARD", hash: "HLEN", list: "LLEN", set: "SCARD" };
-
-/** Returns the exports of feature-list.ts, which has no imports, without needing a build. */
-export async function loadList() {
-  const text = readFileSync(`${LOGIC}claim/feature-list.ts`, "utf8");
-  const code = ts.transpile(text, { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext });
-  return await import(`data:text/javascript,${encodeURIComponent(code)}`);
-}
+const LENGTH_COMMANDS: Record<string, string> = { zset: "ZCARD", hash: "HLEN", list: "LLEN", set: "SCARD" };
 
 /**
  * Returns the entries with their defaults. Each function's name is replaced by the text of its call, and `imports` has
  * the file of each name. Throws for a bad entry.
  */
-export function resolveFeatures(entries, spec) {
-  const features = [];
+export function resolveFeatures(entries: readonly ClaimFeature[], spec: Spec): Feature[] {
+  const features: Feature[] = [];
   for (const entry of entries) {
-    const expect = (isMet, problem) => {
+    const expect: Expect = (isMet, problem) => {
       if (!isMet) throw new Error(`Claim feature "${entry.name}" in feature-list.ts: ${problem}.`);
     };
     checkForm(entry, expect);
@@ -55,8 +79,8 @@ export function resolveFeatures(entries, spec) {
   return features;
 }
 
-function checkForm(entry, expect) {
-  const checkKnown = (what, object, known) => {
+function checkForm(entry: ClaimFeature, expect: Expect): void {
+  const checkKnown = (what: string, object: object, known: string[]): void => {
     const unknown = Object.keys(object).find((name) => !known.includes(name));
     expect(unknown === undefined, `unknown ${what} "${unknown}"; use one of ${known.join(", ")}`);
   };
@@ -73,21 +97,21 @@ function checkForm(entry, expect) {
   expect(entry.meta !== undefined || entry.hooks?.readSettings === undefined, "readSettings needs a meta field");
 }
 
-function checkShortcuts({ restrictsClaims, hooks = {}, allows = [], jobFields }, expect) {
+function checkShortcuts({ restrictsClaims, hooks = {}, allows = [], jobFields }: ClaimFeature, expect: Expect): void {
   const hook = RESTRICTING_HOOKS.find((name) => name in hooks);
   expect(restrictsClaims || hook === undefined, `${hook} can hold jobs back, so restrictsClaims must be true`);
   expect(!restrictsClaims || allows.length === 0, "a feature that restricts claims allows no shortcut");
   expect(jobFields === undefined || !allows.includes("prefetch"), "prefetch reads no jobFields, so do not allow it");
 }
 
-function resolve(entry, earlier, spec, expect) {
+function resolve(entry: ClaimFeature, earlier: Feature[], spec: Spec, expect: Expect): Feature {
   const { file, flag, partOf, restrictsClaims } = entry;
   const parent = earlier.find(({ name }) => name === partOf);
   expect(partOf === undefined || parent !== undefined, `partOf must name an earlier feature, not "${partOf}"`);
   expect(!parent || !restrictsClaims || parent.restrictsClaims, `it restricts claims, so "${partOf}" must too`);
   const source = readFileSync(LOGIC + file, "utf8");
   const imports = { ...entry.types };
-  const callOf = (name, offered) => {
+  const callOf = (name: string | undefined, offered: string[] = []): string | undefined => {
     if (name === undefined) return undefined;
     const list = new RegExp(`^export function ${name}\\(([\\s\\S]*?)\\): `, "m").exec(source)?.[1];
     expect(list !== undefined, `${file} does not export a function ${name}`);
@@ -106,7 +130,9 @@ function resolve(entry, earlier, spec, expect) {
     );
     // Without a read function, the build generates one in the store.
     const probe =
-      read === undefined ? `has${name.replace(/(?:^|\W)(\w)/g, (_, letter) => letter.toUpperCase())}Key` : undefined;
+      read === undefined
+        ? `has${name.replace(/(?:^|\W)(\w)/g, (_, letter: string) => letter.toUpperCase())}Key`
+        : undefined;
     const exists = callOf(read, KEY_PARAMETERS) ?? `${probe}(s, base)`;
     const lengthCommand = LENGTH_COMMANDS[type];
     return {
@@ -122,21 +148,24 @@ function resolve(entry, earlier, spec, expect) {
   const [[position, field] = []] = Object.entries(entry.meta ?? {});
   const bySettings = position && `features.settings !== false && features.settings[${position}] !== false`;
   const when = entry.when ?? parent?.when ?? (flag ? `features.${flag}` : keys.length === 0 && bySettings);
-  expect(when, "a feature with keys needs a flag");
-  const ofQueue = ["allowJobs", "endClaim"].find((hook) => entry.hooks?.[hook] !== undefined);
+  expect(typeof when === "string", "a feature with keys needs a flag");
+  const ofQueue = (["allowJobs", "endClaim"] as const).find((hook) => entry.hooks?.[hook] !== undefined);
   expect(ofQueue === undefined || !/\bpass\./.test(when), `${ofQueue} runs outside a pass, so when cannot use pass`);
   const hooks = Object.fromEntries(
-    Object.entries(entry.hooks ?? {}).map(([hook, name]) => [hook, callOf(name, HOOKS[hook])]),
+    Object.entries<string>({ ...entry.hooks }).map(([hook, name]) => [hook, callOf(name, HOOKS[hook])]),
   );
   // What must exist for `isBlocked` to be asked.
   const blocker = parent?.blocker ?? { field, keys: keys.map(({ name }) => name) };
-  expect(!hooks.isBlocked?.includes("value") || blocker.keys.length === 0, "only a meta field gives isBlocked a value");
+  expect(
+    !hooks["isBlocked"]?.includes("value") || blocker.keys.length === 0,
+    "only a meta field gives isBlocked a value",
+  );
   const defaults = { meta: {}, jobFields: {}, state: {}, passState: {}, allows: [] };
   return { ...defaults, ...entry, keys, position, when, hooks, blocker, imports };
 }
 
 /** The names that a feature adds to the generated code or reads from the server. */
-function namesOf({ name, flag, meta, keys, jobFields, state, passState, imports }) {
+function namesOf({ name, flag, meta, keys, jobFields, state, passState, imports }: Feature): string[] {
   return [
     `name "${name}"`,
     ...Object.keys({ ...meta, ...jobFields }).map((constant) => `constant ${constant}`),
@@ -148,12 +177,12 @@ function namesOf({ name, flag, meta, keys, jobFields, state, passState, imports 
   ];
 }
 
-function checkNames(feature, earlier, spec, expect) {
+function checkNames(feature: Feature, earlier: Feature[], spec: Spec, expect: Expect): void {
   for (const name of namesOf(feature)) {
     const owner = earlier.find((other) => namesOf(other).includes(name));
     expect(owner === undefined, `the ${name} already belongs to "${owner?.name}"`);
   }
-  const described = spec.keys.types.find(({ type }) => type === "meta").doc.match(/\w+/g);
+  const described: string[] = spec.keys.types.find(({ type }) => type === "meta")?.doc.match(/\w+/g) ?? [];
   for (const field of Object.values(feature.meta)) {
     expect(described.includes(field), `the field "${field}" is not described under "meta" in spec/keys.json`);
   }
