@@ -3,7 +3,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { type Step, UnrecoverableError } from "../../../../../src/index.ts";
 import { failing } from "../step-functions.ts";
-import { type Code, startOrder } from "./order-fixture.ts";
+import { type Code, startOrder, type Tools } from "./order-fixture.ts";
 
 const CHILD = { queueName: "c", name: "book" };
 
@@ -70,7 +70,7 @@ it.each([
 });
 
 it.each([
-  { undo: "is slow", first: (pause) => pause(2000), done: ["release", "refund"] },
+  { undo: "is slow", first: (pause: Tools["pause"]) => pause(2000), done: ["release", "refund"] },
   { undo: "keeps failing", first: failing("down"), done: ["refund"] },
 ])("if an undo $undo, what runs is $done", async ({ first, done }) => {
   const order = await startOrder(async ({ step, charge, pause, effect }) => {
