@@ -39,11 +39,14 @@ export function reportOf(sample: Sample, verdicts: ReadonlyMap<string, Verdict>,
   return [...lines, `${results.length - survivors.length} caught, ${survivors.length} survived, ${untried} not tried`];
 }
 
-/** A mutant's file, line and column, as an editor counts them, and its new code. */
-export function describeMutant({ fileName, location: { start }, mutatorName, replacement }: Mutant): string {
-  const code = replacement.replaceAll(/\s+/g, " ");
-  const shown = code.length > CODE_LENGTH_MAX ? `${code.slice(0, CODE_LENGTH_MAX)}…` : code;
-  return `${fileName}:${start.line + 1}:${start.column + 1} ${mutatorName}: ${shown}`;
+/** A mutant's file, line and column, as an editor counts them, and its code before and after. */
+export function describeMutant({ fileName, location: { start }, original = "", replacement }: Mutant): string {
+  return `${fileName}:${start.line + 1}:${start.column + 1} ${shortened(original)} → ${shortened(replacement)}`;
+}
+
+function shortened(text: string): string {
+  const code = text.replaceAll(/\s+/g, " ");
+  return `\`${code.length > CODE_LENGTH_MAX ? `${code.slice(0, CODE_LENGTH_MAX)}…` : code}\``;
 }
 
 function survivorLine({ mutant, missed, left }: Result): string {

@@ -14,6 +14,8 @@ export interface Mutant {
   readonly mutatorName: string;
   readonly location: Location;
   readonly replacement: string;
+  /** The code that it replaces. Only a planted mutant has it. */
+  readonly original?: string;
 }
 
 export interface Sample {
@@ -103,8 +105,19 @@ export async function plantSample(paths: readonly string[], options: SampleOptio
   const { files, mutants } = await instrument(sources, []);
   for (const { name, content } of files) writeFileSync(join(folder, name), content);
   // A mutant's range can contain other mutants, which are never switched on.
-  const planted = new Map(mutants.map((mutant) => [keyOf(mutant), mutant]));
+  const linesOf = new Map(sources.map(({ name, content }) => [name, content.split("\n")]));
+  const planted = new Map(
+    mutants.map((mutant) => [
+      keyOf(mutant),
+      { ...mutant, original: codeAt(linesOf.get(mutant.fileName) ?? [], mutant.location) },
+    ]),
+  );
   return { mutants: drawn.flatMap((mutant) => planted.get(keyOf(mutant)) ?? []), total: wanted.length, seed };
+}
+
+function codeAt(lines: readonly string[], { start, end }: Location): string {
+  const code = [...lines.slice(start.line, end.line), lines[end.line]?.slice(0, end.column)].join("\n");
+  return code.slice(start.column);
 }
 
 function hashOf(text: string): number {

@@ -18,7 +18,7 @@ const LANE = "src/features/lane/lane.ts";
 /** Lines count from 1, and the first is also the ID. */
 function mutant(line: number, { fileName = LANE, mutatorName = "BlockStatement", lastLine = line } = {}): Mutant {
   const location = { start: { line: line - 1, column: 2 }, end: { line: lastLine - 1, column: 9 } };
-  return { id: String(line), fileName, mutatorName, location, replacement: "{\n}" };
+  return { id: String(line), fileName, mutatorName, location, original: "{\n  run();\n}", replacement: "{}" };
 }
 
 describe("the changed lines", () => {
@@ -159,6 +159,7 @@ describe("a mutant", () => {
 
 describe("the report", () => {
   const mutants = [mutant(30), mutant(9), mutant(1, { fileName: "src/transition/job/add.ts" }), mutant(12), mutant(5)];
+  const CHANGE = "`{ run(); }` → `{}`";
   const CAUGHT = { isCaught: true, missed: 0, left: 0 };
 
   it("lists the survivors by place, and counts no untried mutant as caught", () => {
@@ -169,9 +170,9 @@ describe("the report", () => {
       ["12", { isCaught: false, missed: 1, left: 0 }],
     ]);
     expect(reportOf({ mutants, total: 50, seed: "3" }, verdicts, { run: 4, total: 8 })).toEqual([
-      `Survived: ${LANE}:9:3 BlockStatement: { } (no test reached it)`,
-      `Survived: ${LANE}:12:3 BlockStatement: { } (passed 1 test)`,
-      `Survived: ${LANE}:30:3 BlockStatement: { } (passed 2 tests, no time for 7 more)`,
+      `Survived: ${LANE}:9:3 ${CHANGE} (no test reached it)`,
+      `Survived: ${LANE}:12:3 ${CHANGE} (passed 1 test)`,
+      `Survived: ${LANE}:30:3 ${CHANGE} (passed 2 tests, no time for 7 more)`,
       "src/features/lane: 0 of 3 caught (0%)",
       "src/transition/job: 1 of 1 caught (100%)",
       "This is a sample of 4 of 50 mutants, with --seed=3.",
