@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasPassed } from "./batches.ts";
 import { describeMutant, reportOf, type Verdict } from "./report.ts";
-import { PLAN_FILE, type SamplePlan } from "./sample.ts";
+import { type Mutant, PLAN_FILE, type SamplePlan } from "./sample.ts";
 import { type CoveringTest, testsFor } from "./test-order.ts";
 import { Tester } from "./tester.ts";
 import { tryMutant } from "./try-mutant.ts";
@@ -27,6 +27,9 @@ interface FileCoverage {
 /** The time that a mutant gets in the short round and in the full one, measured by its tests' times without it. */
 const SHORT_ROUND_MS = 3000;
 const FULL_ROUND_MS = 20_000;
+
+/** With less time left, no further round adds test files. */
+const LAST_ROUND_MS = 30_000;
 
 /** The share of the remaining time in which a round may start test files without a mutant. */
 const COVERAGE_SHARE = 0.4;
@@ -83,8 +86,12 @@ async function coverageOf(tester: Tester, file: string): Promise<FileCoverage> {
   };
 }
 
+function uncaught(): Mutant[] {
+  return plan.mutants.filter(({ id }) => verdicts.get(id)?.isCaught !== true);
+}
+
 async function runRound(files: readonly string[], budgetMs: number): Promise<void> {
-  const mutants = plan.mutants.filter(({ id }) => verdicts.get(id)?.isCaught !== true);
+  const mutants = uncaught();
   if (mutants.length === 0) return;
   const newFiles = files.filter((file) => !covered.has(file));
   if (newFiles.length > 0) console.log(`Recording the coverage of up to ${newFiles.length} test files`);
@@ -103,7 +110,9 @@ async function runRound(files: readonly string[], budgetMs: number): Promise<voi
     const done = passed.getOrInsert(`${id} ${isStatic}`, new Set());
     const tests = testsFor(mutant, allTests, { isStatic, changedFiles }).filter((test) => !done.has(test.id));
     const trial = { id, isStatic, budgetMs };
-    const { caughtBy, missedBy } = await saved(`${id} ${budgetMs}`, () => tryMutant(tester, tests, trial));
+    const { caughtBy, missedBy } = await saved(`${id} ${budgetMs} ${covered.size}`, () =>
+      tryMutant(tester, tests, trial),
+    );
     for (const test of missedBy) done.add(test);
     verdicts.set(id, { isCaught: caughtBy !== undefined, missed: done.size, left: tests.length - missedBy.length });
     if (caughtBy !== undefined) console.log(`Caught: ${describeMutant(mutant)} (${caughtBy})`);
@@ -113,7 +122,9 @@ async function runRound(files: readonly string[], budgetMs: number): Promise<voi
 async function runRounds(): Promise<void> {
   const near = plan.nearFiles.filter((file) => allFiles.includes(file));
   if (plan.endsAt !== undefined && near.length > 0) await runRound(near, SHORT_ROUND_MS);
-  await runRound([...new Set([...near, ...allFiles])], FULL_ROUND_MS);
+  const files = [...new Set([...near, ...allFiles])];
+  do await runRound(files, FULL_ROUND_MS);
+  while (covered.size < files.length && uncaught().length > 0 && Date.now() < endsAt - LAST_ROUND_MS);
 }
 
 const firstTester = new Tester(process.cwd());
