@@ -106,6 +106,10 @@ it.each([
   expect(decision).toEqual({ kind: "fire", slotAtMs: dueAtMs, nextAtMs: Date.parse(next), skipped });
 });
 
+it("a pattern whose stored interval is 0 is still a pattern", () => {
+  expect(decide({ pattern: "0 * * * *", every: 0 }, { nowMs: at(3) })).toEqual(fires(3, missed(3, 2)));
+});
+
 it("a pattern without a further occurrence fires its last one, and ends", () => {
   const dueAtMs = Date.UTC(9999, 0, 1);
   const decision = decide({ pattern: "0 0 1 1 *" }, { dueAtMs, nowMs: dueAtMs });

@@ -82,6 +82,71 @@ it.each([
   expect(order.done).toEqual(done);
 });
 
+it("a race undoes the step of its loser, and does not run its hook", async () => {
+  const order = await startOrder(({ step, effect }) =>
+    step.race("route", {
+      air: async (own: Step) => {
+        await own.onFailure("notice", effect("notice"));
+        await own.run("air", () => {}, { undo: effect("air") });
+        await own.wait("never");
+      },
+      sea: (own: Step) => own.sleep("sea", "1s"),
+    }),
+  );
+  expect([(await order.after("2s")).state, order.done]).toEqual(["completed", ["air"]]);
+});
+
+it.each([
+  { kind: "undo", status: 200, cleanUp: "done" },
+  { kind: "undo", status: 404, cleanUp: "done" },
+  { kind: "undo", status: 400, cleanUp: "running" },
+  { kind: "hook", status: 200, cleanUp: "done" },
+  { kind: "hook", status: 404, cleanUp: "running" },
+])("if the $kind returns the status $status, the clean-up is $cleanUp", async ({ kind, status, cleanUp }) => {
+  const undo = () => new Response(null, { status });
+  const order = await startOrder(async ({ step }) => {
+    await (kind === "hook" ? step.onFailure("notice", undo) : step.run("charge", () => {}, { undo }));
+    throw new UnrecoverableError();
+  });
+  expect((await order.after("1s")).cleanUp).toBe(cleanUp);
+});
+
+it.each([
+  { runMs: 2000, cleanUp: "done" },
+  { runMs: 100 * 3_600_000, cleanUp: "failed" },
+])("after a step that ignores its timeout for $runMs ms, the clean-up is $cleanUp", async ({ runMs, cleanUp }) => {
+  const order = await startOrder(({ step, pause, effect }) =>
+    step.run("charge", () => pause(runMs), { timeout: "1s", attempts: 1, undo: effect("refund") }),
+  );
+  expect([(await order.after("2h")).cleanUp, order.done]).toEqual([cleanUp, ["refund"]]);
+  await order.after(runMs);
+});
+
+it.each([
+  { childUndo: "works", undo: () => {}, cleanUp: "done" },
+  { childUndo: "fails", undo: failing("down"), cleanUp: "failed" },
+])("if a child dies and its undo $childUndo, its parent's clean-up is $cleanUp", async ({ undo, cleanUp }) => {
+  const order = await startOrder(({ step, charge }) => charge().then(() => step.call("book", CHILD)));
+  order.world.worker("c", (_job, { step }) =>
+    step.run("hold", failing("full"), { undo, attempts: 1, undoAttempts: 1 }),
+  );
+  expect(await order.after("1s")).toMatchObject({ state: "dead", cleanUp });
+});
+
+it.each([
+  { fromStep: "label", done: ["void"], cleanUp: "failed" },
+  { fromStep: "charge", done: ["void", "refund"], cleanUp: "done" },
+])("a rerun from $fromStep that dies undoes $done", async ({ fromStep, done, cleanUp }) => {
+  const mail = vi.fn(failing("bounced")).mockReturnValueOnce(undefined as never);
+  const order = await startOrder(async ({ step, charge, effect }) => {
+    await charge();
+    await step.run("label", () => {}, { undo: effect("void") });
+    await step.run("mail", mail, { attempts: 1 });
+  });
+  await order.queue.retry(order.id, { state: "completed", fromStep });
+  expect([(await order.after("1s")).cleanUp, order.done]).toEqual([cleanUp, done]);
+});
+
 it("parallel steps are undone in the reverse order of their start, whenever they ended", async () => {
   const order = await startOrder(async ({ step, pause, effect }) => {
     const book = (name: string, ms: number) => step.run(name, () => pause(ms), { undo: effect(name) });

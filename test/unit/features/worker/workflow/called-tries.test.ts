@@ -117,4 +117,14 @@ describe("before a try", () => {
     const { beforeTry } = await setup(given);
     expect(await beforeTry()).toEqual(ENDINGS[ending]);
   });
+
+  it.each([
+    { stopsAt: "1970-01-01T00:00:00.000Z", leftMs: 1, expected: { ...ENDINGS.stops, text: "Error: down" } },
+    { stopsAt: "9000-01-01T00:00:00.000Z", leftMs: 0, expected: ENDINGS.runs },
+    { stopsAt: "9000-99-99T00:00:00.000Z", leftMs: 0, expected: { reason: "failed", delayMs: MS_MAX } },
+  ])("the time $stopsAt in an error of 0.12.0 counts before the field, if it is valid", async (given) => {
+    const fields = { last_error: `Error: down\n    at called job (tries stop ${given.stopsAt})` };
+    const { beforeTry } = await setup({ failure: 4, leftMs: given.leftMs, fields });
+    expect({ ending: await beforeTry() }).toMatchObject({ ending: given.expected });
+  });
 });
