@@ -15,7 +15,7 @@ export function limitsDigest(declaration: Declaration): string {
 /** Lists them. A killed worker counts until it has missed ten heartbeats. */
 export async function readDeclaringWorkers(source: RegistrySource): Promise<ListedWorker[]> {
   const [now, workers] = await Promise.all([readServerNow(source.engine), readListedWorkers(source)]);
-  return workers.filter((worker) => worker.hasLimits && isLive(worker, now));
+  return workers.filter((worker) => worker.limitsDigest !== undefined && isLive(worker, now));
 }
 
 /** Calls `obliterate`, and stores the limits of running workers again. They would take seconds to notice the loss. */

@@ -41,7 +41,7 @@ export class DeliveredResults {
   /** Records that a wait has delivered its outcome. Call it again if its `joins` increases. */
   note(wait: KnownCallers): void {
     const now = this.#engine.ports.clock.now();
-    // Never below the default, because clients of earlier releases wait without being counted.
+    // Never below the default, because Python clients poll without being counted.
     const leftMs = Math.max(wait.completion?.keepMs ?? 0, RESULT_KEPT_MS_DEFAULT);
     if (wait.joins === 0 || wait.markedUntil <= now + leftMs) return;
     const waiters = wait.completion?.waiters;

@@ -2,7 +2,7 @@
 
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { Jobs } from "../command/job-commands.ts";
-import { ALL_COUNT_WORDS, assertCountName, type CountName, withLanesInPending } from "../command/state-names.ts";
+import { ALL_COUNT_WORDS, type CountName, withLanesInPending } from "../command/state-names.ts";
 
 /** Reads the named counts, or all if none is named. `pending` includes lanes, unless `lanes` is named too. */
 export async function readJobCounts(
@@ -17,9 +17,8 @@ export async function readJobCounts(
 
 async function readAllCounts(jobs: Jobs, queue: string): Promise<Partial<Record<CountName, number>>> {
   const { cancelled, failed_clean_ups, ...counts } = withLanesInPending(await jobs.getCounts(queue, ALL_COUNT_WORDS));
-  // A sum with one of these would otherwise be NaN, in silence.
+  // A sum with it would otherwise be NaN, in silence.
   Object.defineProperty(counts, "lanes", { get: refuseLanes });
-  for (const set of ["schedule", "awaiting"]) Object.defineProperty(counts, set, { get: () => assertCountName(set) });
   // These are subsets of `failed`, so a sum of all counts must not include them.
   return Object.defineProperties(counts, {
     cancelled: { value: cancelled },

@@ -29,7 +29,7 @@ export type {
   StepHost,
   StepReports,
 } from "./host/step-host.ts";
-export { hasUsedSteps, isEntryField, type Message, parseJournal, setFields } from "./journal/journal.ts";
+export { hasUsedSteps, type Message, parseJournal, setFields } from "./journal/journal.ts";
 export { defaultCacheBytes, JournalCache } from "./journal/journal-cache.ts";
 export type { JournalField } from "./journal/journal-fields.ts";
 export { JournalIndex } from "./journal/journal-index.ts";
@@ -43,7 +43,7 @@ export { finalStepError, isDecision, restoredError } from "./journal/step-errors
 export type { StepEnd } from "./journal/step-times.ts";
 export { noteRetryTime } from "./repair/operator-changes.ts";
 export { StepRun, type StepRunSource } from "./replay/step-run.ts";
-export { lowestVersionMark, lowestVersionOf, offsetVersion, withoutOffset } from "./state/workflow-version.ts";
+export { lowestVersionMark, lowestVersionOf, withoutOffset } from "./state/workflow-version.ts";
 export { AdvanceMark } from "./versions/advance-mark.ts";
 export { asFailing, replayErrorBlocks } from "./versions/block-run.ts";
 export { DeclinedJobs } from "./versions/declined-jobs.ts";

@@ -66,8 +66,6 @@ const MARKS = [
   FIELD.cleanUpFailed,
   FIELD.cleanUpProblem,
   FIELD.missedPlace,
-  FIELD.rejectedPlaceholders,
-  FIELD.dryRunReturned,
   FIELD.collectingCrashed,
   ...REOPEN_MARKS,
   ...BLOCK_MARKS,
@@ -75,7 +73,7 @@ const MARKS = [
 ];
 
 /** Those that a retry of the clean-up keeps. */
-const CAUSE_MARKS = [FIELD.cancelled, FIELD.findings, FIELD.rejected];
+const CAUSE_MARKS = [FIELD.cancelled, FIELD.rejected];
 
 /** Applies the retry that the server has marked. Returns the changes to store in groups that must each be atomic. */
 export function applyRetry(journal: StepJournal): Change[][] {
@@ -237,13 +235,12 @@ function retryCleanUp(journal: StepJournal): Change[][] {
   const marks = [...kept.map((field): Change => [field, journal.fields.get(field) ?? ""]), ...keptCancel(journal)];
   // A retry without options also gets here if it comes from a parent or another client, and must not refund.
   if (journal.fields.get(FIELD.from) === FROM_CLEAN_UP) marks.push(NONE_KEPT);
-  const hasMissed = journal.fields.has(FIELD.missedPlace);
-  for (const [name, { epoch = 0 }] of hasMissed ? stepsInTheWay(journal) : []) {
+  for (const [name, { epoch = 0 }] of journal.fields.has(FIELD.missedPlace) ? stepsInTheWay(journal) : []) {
     updates.set(name, undefined);
     // It may have had its effect, so it keeps its key.
     marks.push(newKey(name, epoch));
   }
-  return apply(journal, updates, [...cleared(hasMissed ? [FIELD.findings] : []), ...marks], first);
+  return apply(journal, updates, [...cleared(), ...marks], first);
 }
 
 /** Makes due the undos that a forced cancellation has left in a backoff or a delay, or with their tries stopped. */

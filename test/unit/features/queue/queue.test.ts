@@ -702,7 +702,6 @@ describe("reading a queue", () => {
   it.each([
     ["waiting", "pending"],
     ["delayed", "scheduled"],
-    ["schedule", "scheduled"],
     ["failed", "dead"],
   ])("rejects the state %s with %s", async (state, right) => {
     const error = await errorOf(() => scripted().queue.getJobs(state as "pending"));

@@ -130,10 +130,10 @@ it("workers that declare nothing neither delay a change nor remove a limit", asy
   expect(await settled()).toBe(2);
 });
 
-it("a worker of 0.12.0 delays a change until it has been silent for ten heartbeats", async () => {
+it("a worker with other limits delays a change until it has been silent for ten heartbeats", async () => {
   const { world, deploy, settled, list } = setUp();
   await (await deploy({ concurrency: 9 })).close();
-  await list({ version: "0.12.0", hasLimits: true });
+  await list({ limits: "other" });
   await deploy({ concurrency: 2 });
   expect(await settled()).toBe(9);
   await world.advance("8m");
@@ -245,7 +245,7 @@ it("obliterate leaves the declared limits of running workers, and nothing once t
 it("obliterate leaves no limit of a killed worker, whose entry no other worker has removed", async () => {
   const { world, queue, deploy, list } = setUp();
   await (await deploy({ concurrency: 9 })).close();
-  await list({ hasLimits: true });
+  await list({ limits: "other" });
   await world.advance("11m");
   await queue.obliterate({ force: true });
   expect((await queue.limits()).concurrency).toBeUndefined();
