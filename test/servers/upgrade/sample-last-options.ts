@@ -1,6 +1,6 @@
 /**
- * Data that only the fixtures of 0.12.0 have: a job with the `idempotencyKey` "event-1", a scheduler's job, and ages and
- * a rate without a unit.
+ * Data that only the fixtures of 0.12.0 have: a job with the `idempotencyKey` "event-1", a scheduler's job, and ages
+ * and a rate without a unit.
  */
 
 import { expect } from "vitest";
