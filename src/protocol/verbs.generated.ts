@@ -3649,7 +3649,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
     ],
     moreKeys: [],
@@ -3669,7 +3668,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
     ],
     moreKeys: [],
@@ -3688,7 +3686,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
       { name: "lanes", type: "permits:lanes" },
     ],
@@ -3712,7 +3709,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
     ],
     moreKeys: [],
@@ -3728,7 +3724,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
       { name: "lanes", type: "permits:lanes" },
     ],

@@ -254,15 +254,15 @@ export const LINEJOIN_KEY = { row: 0, base: 1 } as const;
 export const LINEJOIN_ARG = { id: 0, token: 1, line: 2, limiter: 3, level: 4, cost: 5, latest: 6, mode: 7 } as const;
 export const LINENEXT_KEY = { lines: 0, base: 1 } as const;
 export const LINENEXT_ARG = { line: 0, count: 1, units: 2, batch: 3, checkMs: 4, lane: 5 } as const;
-export const PADJUST_KEY = { permits: 0, waiting: 1, deferred: 2, usage: 3 } as const;
+export const PADJUST_KEY = { permits: 0, waiting: 1, usage: 2 } as const;
 export const PADJUST_ARG = { pauseMs: 0, refund: 1, chargedAt: 2, rest: 3 } as const;
-export const PERMIT_KEY = { permits: 0, waiting: 1, deferred: 2, usage: 3 } as const;
+export const PERMIT_KEY = { permits: 0, waiting: 1, usage: 2 } as const;
 export const PERMIT_ARG = { permit: 0, leaseMs: 1, heldMs: 2 } as const;
-export const POFFER_KEY = { permits: 0, waiting: 1, deferred: 2, usage: 3, lanes: 4 } as const;
+export const POFFER_KEY = { permits: 0, waiting: 1, usage: 2, lanes: 3 } as const;
 export const POFFER_ARG = { queue: 0, waiting: 1, cost: 2, unused: 3, concurrency: 4, pollMs: 5, rest: 6 } as const;
-export const PSTATUS_KEY = { permits: 0, waiting: 1, deferred: 2, usage: 3 } as const;
+export const PSTATUS_KEY = { permits: 0, waiting: 1, usage: 2 } as const;
 export const PSTATUS_ARG = { rest: 0 } as const;
-export const PTAKE_KEY = { permits: 0, waiting: 1, deferred: 2, usage: 3, lanes: 4 } as const;
+export const PTAKE_KEY = { permits: 0, waiting: 1, usage: 2, lanes: 3 } as const;
 export const PTAKE_ARG = {
   permit: 0,
   queue: 1,

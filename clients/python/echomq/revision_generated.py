@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"ada90f6401e9e8f4"
+REVISION = b"43d451379ccaf18a"

@@ -9,7 +9,7 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { baseKey } from "../../protocol/key.ts";
 import { PERMIT_KEY } from "../../transition/positions.generated.ts";
 
-const KEY_TYPES = ["permits", "permits:waiting", "permits:deferred", "permits:usage"];
+const KEY_TYPES = ["permits", "permits:waiting", "permits:usage"];
 
 /** Names one copy of a limiter. */
 export function lineOf(name: string, key: string | undefined): Bytes {

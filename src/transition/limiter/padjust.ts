@@ -2,14 +2,16 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPadjust } from "../check/limiter/padjust.generated.ts";
+import { withoutDeferredKey } from "../logic/limiter/deferred-key.ts";
 import { readSupply } from "../logic/limiter/supply.ts";
 import { refundWindows } from "../logic/limiter/windows.ts";
 import { PADJUST_ARG } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowLimiterWrites, limiterOf, pauseLimiter } from "../store/limits/permits.ts";
 
-/** Keys: permits, waiting, deferred, usage. Arguments: pause, refund, time of the charge, rate limits. */
-export function padjust(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+/** Keys: permits, waiting, usage. Arguments: pause, refund, time of the charge, rate limits. */
+export function padjust(s: Server, given: Bytes[], args: Bytes[]): TransitionReply {
+  const keys = withoutDeferredKey(given);
   const rejection = checkPadjust(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);

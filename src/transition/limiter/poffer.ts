@@ -8,6 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { checkPoffer } from "../check/limiter/poffer.generated.ts";
+import { withoutDeferredKey } from "../logic/limiter/deferred-key.ts";
 import {
   addDemand,
   addOffers,
@@ -137,10 +138,11 @@ function joinLimits(args: Bytes[]): Bytes {
 }
 
 /**
- * Keys: permits, waiting, deferred, usage, lanes. Arguments: queue, waiting, cost, unused, concurrency, poll, rate
+ * Keys: permits, waiting, usage, lanes. Arguments: queue, waiting, cost, unused, concurrency, poll, rate
  * limits.
  */
-export function poffer(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+export function poffer(s: Server, given: Bytes[], args: Bytes[]): TransitionReply {
+  const keys = withoutDeferredKey(given);
   const rejection = checkPoffer(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);

@@ -9,6 +9,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { numberIn } from "../bound.ts";
 import { checkPtake } from "../check/limiter/ptake.generated.ts";
+import { withoutDeferredKey } from "../logic/limiter/deferred-key.ts";
 import {
   addDemand,
   addOffers,
@@ -155,10 +156,11 @@ function grant(s: Server, limiter: Limiter, supply: PermitSupply, args: Bytes[],
 }
 
 /**
- * Keys: permits, waiting, deferred, usage, lanes. Arguments: permit, queue, lane, rank, offer, cost, concurrency,
+ * Keys: permits, waiting, usage, lanes. Arguments: permit, queue, lane, rank, offer, cost, concurrency,
  * lease, wait, patience, rate limits.
  */
-export function ptake(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+export function ptake(s: Server, given: Bytes[], args: Bytes[]): TransitionReply {
+  const keys = withoutDeferredKey(given);
   const rejection = checkPtake(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);

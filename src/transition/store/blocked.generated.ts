@@ -3,11 +3,12 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { layout } from "../layout.ts";
 import { isAtCeiling } from "../logic/rate-limit/concurrency-limit.ts";
 import { isCoolingDown } from "../logic/rate-limit/queue-cooldown.ts";
 import type { Server } from "../server.ts";
 import { queueKey } from "./keys.ts";
-import { isOpen, readSetting } from "./settings.ts";
+import { readSetting } from "./settings.ts";
 
 /** What event subscribers add to {@link countSettings}, which is more than all the rest together. */
 export const LISTENERS_WEIGHT = 3;
@@ -31,12 +32,15 @@ export function isLimited(s: Server, base: Bytes): boolean {
   return false;
 }
 
-/** Whether a queue with settings needs a wake-up signal: it has none, and is neither paused nor limited. */
-export function needsSignal(s: Server, base: Bytes, wake: Bytes): boolean {
+/** The fields of `meta` that an add reads, in one command: those that place a job, and those that block the queue. */
+export const ADD_SETTING = layout(["order", "tenancy", "paused", "concurrency"]);
+
+/** Whether a queue with these settings needs a wake-up signal: it has none, and is neither paused nor limited. */
+export function needsSignal(s: Server, base: Bytes, wake: Bytes, settings: (Bytes | false)[]): boolean {
   const found = s.call("EXISTS", wake, wake, queueKey(base, "rest"));
-  if (found > 1 || !isOpen(s, base)) return false;
+  if (found > 1 || settings[ADD_SETTING.paused] !== false) return false;
   if (found > 0) return !isLimited(s, base);
-  const value0 = readSetting(s, base, "concurrency");
+  const value0 = settings[ADD_SETTING.concurrency];
   if (value0 !== false && isAtCeiling(s, base, value0)) return false;
   return true;
 }

@@ -231,10 +231,11 @@ class Player {
     }
   }
 
-  /** Output that the end of its job has missed keeps an expiry of a year. */
+  /** Output that the end of its job has missed has no expiry, or the century of a retry. */
   async #outlastsKeepOutput(key: string): Promise<boolean> {
     if (!/:job:\w+:(?:output|watch)$/.test(key)) return false;
-    return Number(await this.#session.stage.engine.command(["PTTL", key])) > KEEP_OUTPUT_MS_MAX;
+    const ms = Number(await this.#session.stage.engine.command(["PTTL", key]));
+    return ms === -1 || ms > KEEP_OUTPUT_MS_MAX;
   }
 
   async #leftovers(): Promise<string[]> {

@@ -44,6 +44,24 @@ function withCurrentBounds(scenario: Scenario, oldCommands: typeof VERBS): Scena
   return { ...scenario, run };
 }
 
+/** A limiter's commands take one key fewer now, so wrong keys can get the other of the two errors for them. */
+function withReleasedKeyErrors(scenario: Scenario, oldCommands: typeof VERBS): Scenario {
+  if (scenario.name !== "refuse_shape" && scenario.name !== "refuse_layout") return scenario;
+  const run: Scenario["run"] = (trial) => {
+    const rejection = trial.rejection.bind(trial);
+    trial.rejection = async (command, keys, args) => {
+      const error = await rejection(command, keys, args);
+      const declared = oldCommands[command].keys;
+      if (declared[2]?.type !== "permits:deferred" || !/takes \d keys|keys do not match/.test(error)) return error;
+      const problem =
+        keys.length === declared.length ? "keys do not match the wire-4 layout" : `takes ${declared.length} keys`;
+      return `ERR EMQ.${command} ${problem}`;
+    };
+    return scenario.run(trial);
+  };
+  return { ...scenario, run };
+}
+
 /** Returns the failures, the names of the scenarios that passed, and the commands and errors that none exercised. */
 export async function runReleasedScenarios() {
   const old = await releasedBuild(LATEST_RELEASE);
@@ -58,7 +76,8 @@ export async function runReleasedScenarios() {
   const options = { queue: "conformance", exercised: nothingExercised() };
   const verdicts: (Runner.Verdict & { name: string })[] = [];
   for (const scenario of SCENARIOS) {
-    const adapted = allowingNewArguments(withCurrentBounds(scenario, oldCommands), oldCommands);
+    const adapters = [withCurrentBounds, allowingNewArguments, withReleasedKeyErrors];
+    const adapted = adapters.reduce((result, adapt) => adapt(result, oldCommands), scenario);
     const verdict = await runScenario(port, adapted, options);
     verdicts.push({ name: scenario.name, ...verdict });
   }

@@ -8,7 +8,7 @@ import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.PADJUST`. Returns the error, or an empty string. */
 export function checkPadjust(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
-  if (keys.length !== 4) return "ERR EMQ.PADJUST takes 4 keys";
+  if (keys.length !== 3) return "ERR EMQ.PADJUST takes 3 keys";
   if (args.length < 3) return "ERR wrong number of arguments for 'EMQ.PADJUST' command";
   if (!s.int(args[0], 0, 31622400000)) return "ERR EMQ.PADJUST bad argument pause_ms";
   if (!s.int(args[1], 0, 1000000000000)) return "ERR EMQ.PADJUST bad argument refund";
@@ -21,8 +21,7 @@ export function checkPadjust(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     !s.base(base) ||
     keys[0] !== `${base}permits` ||
     keys[1] !== `${base}permits:waiting` ||
-    keys[2] !== `${base}permits:deferred` ||
-    keys[3] !== `${base}permits:usage`
+    keys[2] !== `${base}permits:usage`
   )
     return "ERR EMQ.PADJUST keys do not match the wire-4 layout";
   return "";

@@ -7,7 +7,7 @@ import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.PERMIT`. Returns the error, or an empty string. */
 export function checkPermit(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
-  if (keys.length !== 4) return "ERR EMQ.PERMIT takes 4 keys";
+  if (keys.length !== 3) return "ERR EMQ.PERMIT takes 3 keys";
   if (args.length !== 3) return "ERR wrong number of arguments for 'EMQ.PERMIT' command";
   if (!s.name(args[0])) return "ERR EMQ.PERMIT bad argument permit";
   if (!s.int(args[1], 0, 2147483648)) return "ERR EMQ.PERMIT bad argument lease_ms";
@@ -17,8 +17,7 @@ export function checkPermit(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     !s.base(base) ||
     keys[0] !== `${base}permits` ||
     keys[1] !== `${base}permits:waiting` ||
-    keys[2] !== `${base}permits:deferred` ||
-    keys[3] !== `${base}permits:usage`
+    keys[2] !== `${base}permits:usage`
   )
     return "ERR EMQ.PERMIT keys do not match the wire-4 layout";
   return "";

@@ -8,7 +8,7 @@ import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.POFFER`. Returns the error, or an empty string. */
 export function checkPoffer(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
-  if (keys.length !== 5) return "ERR EMQ.POFFER takes 5 keys";
+  if (keys.length !== 4) return "ERR EMQ.POFFER takes 4 keys";
   if (args.length < 6) return "ERR wrong number of arguments for 'EMQ.POFFER' command";
   if (!s.int(args[1], 0, 9007199254740991)) return "ERR EMQ.POFFER bad argument waiting";
   if (!s.int(args[2], 0, 1000000000000)) return "ERR EMQ.POFFER bad argument cost";
@@ -23,9 +23,8 @@ export function checkPoffer(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     !s.base(base) ||
     keys[0] !== `${base}permits` ||
     keys[1] !== `${base}permits:waiting` ||
-    keys[2] !== `${base}permits:deferred` ||
-    keys[3] !== `${base}permits:usage` ||
-    keys[4] !== `${base}permits:lanes`
+    keys[2] !== `${base}permits:usage` ||
+    keys[3] !== `${base}permits:lanes`
   )
     return "ERR EMQ.POFFER keys do not match the wire-4 layout";
   return "";

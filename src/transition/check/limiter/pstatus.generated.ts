@@ -8,7 +8,7 @@ import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.PSTATUS`. Returns the error, or an empty string. */
 export function checkPstatus(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
-  if (keys.length !== 4) return "ERR EMQ.PSTATUS takes 4 keys";
+  if (keys.length !== 3) return "ERR EMQ.PSTATUS takes 3 keys";
   if (args.length > 32) return "ERR EMQ.PSTATUS bad argument rate";
   const bad = badRates(s, args, 0);
   if (bad !== "") return `ERR EMQ.PSTATUS bad argument ${bad}`;
@@ -17,8 +17,7 @@ export function checkPstatus(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     !s.base(base) ||
     keys[0] !== `${base}permits` ||
     keys[1] !== `${base}permits:waiting` ||
-    keys[2] !== `${base}permits:deferred` ||
-    keys[3] !== `${base}permits:usage`
+    keys[2] !== `${base}permits:usage`
   )
     return "ERR EMQ.PSTATUS keys do not match the wire-4 layout";
   return "";

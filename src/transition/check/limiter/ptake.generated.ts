@@ -8,7 +8,7 @@ import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.PTAKE`. Returns the error, or an empty string. */
 export function checkPtake(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
-  if (keys.length !== 5) return "ERR EMQ.PTAKE takes 5 keys";
+  if (keys.length !== 4) return "ERR EMQ.PTAKE takes 4 keys";
   if (args.length < 10) return "ERR wrong number of arguments for 'EMQ.PTAKE' command";
   if (!s.name(args[0])) return "ERR EMQ.PTAKE bad argument permit";
   if (args[2] !== "" && !s.name(args[2])) return "ERR EMQ.PTAKE bad argument lane";
@@ -27,9 +27,8 @@ export function checkPtake(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
     !s.base(base) ||
     keys[0] !== `${base}permits` ||
     keys[1] !== `${base}permits:waiting` ||
-    keys[2] !== `${base}permits:deferred` ||
-    keys[3] !== `${base}permits:usage` ||
-    keys[4] !== `${base}permits:lanes`
+    keys[2] !== `${base}permits:usage` ||
+    keys[3] !== `${base}permits:lanes`
   )
     return "ERR EMQ.PTAKE keys do not match the wire-4 layout";
   return "";

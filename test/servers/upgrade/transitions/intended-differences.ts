@@ -34,9 +34,17 @@ export interface Difference extends Operation {
   readonly stored: readonly KeyDifference[];
 }
 
+/** Whether a key of a job's output differs only in that it expires later, or never. */
+function outlastsRelease({ name, changed, released, current }: KeyDifference): boolean {
+  const [was, is] = [Number(released["(expiry)"]), Number(current["(expiry)"])];
+  return /^job:\w+:(?:output|watch)$/.test(name) && changed.join() === "(expiry)" && (is < 0 || is > was);
+}
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "The output of an unfinished job does not expire after a year": ({ outcomes, stored }) =>
+    outcomes.length === 0 && stored.every(outlastsRelease),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */

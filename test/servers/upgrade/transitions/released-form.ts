@@ -14,9 +14,17 @@ import type { Operation } from "../../../../src/storage/valkey/call/pending-call
  */
 type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly Bytes[] | Partial<Operation> | undefined;
 
+/** The release requires an unused third key in a limiter's commands. */
+const withDeferredKey: Downgrade = (_, keys) => ({ keys: keys.toSpliced(2, 0, `${keys[0]}:deferred`) });
+
 /** How to turn each changed command into its released form. */
 const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  PADJUST: withDeferredKey,
+  PERMIT: withDeferredKey,
+  POFFER: withDeferredKey,
+  PSTATUS: withDeferredKey,
+  PTAKE: withDeferredKey,
 };
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */
