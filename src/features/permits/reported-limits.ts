@@ -5,6 +5,7 @@ import { durationText } from "../../core/support/duration-text.ts";
 import type { RateLimitAlgorithm } from "../../core/support/rate.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { RATE_ARGUMENTS } from "../../protocol/shared-values.ts";
+import { PERMIT_KEY } from "../../transition/positions.generated.ts";
 import { limiterKeys, lineOf } from "./limiter-keys.ts";
 
 /** The limits of a `Limiter`, and what is left of them. */
@@ -26,7 +27,7 @@ const STORED = /^\d+(?: \d+ \d+ (?:window|sliding|bucket) \d+){0,8}$/;
 
 /** Returns the limits as command arguments, or none if they are missing or malformed. */
 export async function readLimitWords(engine: Engine, name: string, key: string | undefined): Promise<Bytes[]> {
-  const [, , , usage = ""] = limiterKeys(lineOf(name, key));
+  const usage = limiterKeys(lineOf(name, key))[PERMIT_KEY.usage] ?? "";
   const stored = await engine.command(["HGET", usage, "limits"]);
   return typeof stored === "string" && STORED.test(stored) ? stored.split(" ") : [];
 }
