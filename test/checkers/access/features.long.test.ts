@@ -15,7 +15,7 @@ import { FEATURES } from "../guarantees/features.ts";
 import { generateProgram } from "../guarantees/generator.ts";
 import { play } from "../guarantees/player.ts";
 import { QUEUES, type Step } from "../guarantees/program.ts";
-import { programFor as limiterProgram } from "../limits/checker.ts";
+import { generateProgram as limiterProgram } from "../limits/generator.ts";
 import { play as playLimiters } from "../limits/player.ts";
 import { randomSeeds } from "../runner/seeds.ts";
 import type { Target } from "../runner/target.ts";
@@ -166,7 +166,7 @@ it("a child that joins a finished job needs only the rules for flows", async () 
 
 it("jobs that wait in a limiter's lines need only the rules for limiters and tenants", async () => {
   const denied = await deniedIn(["Limiters", "Tenants"], async (target) => {
-    for (const seed of randomSeeds(2)) await playLimiters(limiterProgram(target, seed), target);
+    for (const seed of randomSeeds(2)) await playLimiters(limiterProgram(seed), target);
   });
   expect(denied).toEqual([]);
 });

@@ -1,7 +1,8 @@
-/** Every job of a backlog of thousands is accounted for, and the checker finds that 0.4.0 loses some. */
+/** Every job of a backlog of thousands is accounted for, and the checker finds a fault that loses some. */
 
 import { expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../servers/upgrade/release.ts";
+import { currentBuild } from "../../servers/upgrade/release.ts";
+import { plantedBuild } from "../faults/plant.ts";
 import { randomSeeds } from "../runner/seeds.ts";
 import { memoryTarget } from "../runner/target.ts";
 import { backlogProgram } from "./backlog-programs.ts";
@@ -19,8 +20,8 @@ it("random programs keep the guarantees behind a backlog with deadlines and expi
   }
 });
 
-it("finds that 0.4.0 deletes prefetched jobs at their deadline", { timeout: 600_000 }, async () => {
-  const target = memoryTarget(await releasedBuild("0.4.0"));
+it("finds that prefetched jobs are deleted at their deadline", { timeout: 600_000 }, async () => {
+  const target = memoryTarget(await plantedBuild("a prefetched job is deleted at its deadline"));
   let lost: JobSpec[] = [];
   for (let seed = 1; seed <= 10 && lost.length === 0; seed++) {
     const { program, violations } = await check(backlogProgram(target, seed), target);

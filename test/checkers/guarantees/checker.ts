@@ -3,7 +3,7 @@
 import type { Result as ResultOf } from "../runner/checker.ts";
 import { runnerOf } from "../runner/runner.ts";
 import { randomSeeds } from "../runner/seeds.ts";
-import { isAtLeast, type Target } from "../runner/target.ts";
+import type { Target } from "../runner/target.ts";
 import { FEATURES } from "./features.ts";
 import { generateProgram } from "./generator.ts";
 import { type History, historyText } from "./history.ts";
@@ -23,13 +23,9 @@ export const { check, checkAll, programsOf, findFaults, shrunk, reportOf } = run
   historyText,
 });
 
-/** The features that this target's build and clock can run. */
+/** The features that this target's clock can run. */
 export function featuresOf(target: Target): string[] {
-  const isAvailable = (name: string) => {
-    const { since = "0", needsRealTime } = FEATURES[name]!;
-    return isAtLeast(target, since) && !(needsRealTime && target.isVirtual);
-  };
-  return Object.keys(FEATURES).filter(isAvailable);
+  return Object.keys(FEATURES).filter((name) => !(FEATURES[name]!.needsRealTime && target.isVirtual));
 }
 
 export function programFor(target: Target, seed: number, required: readonly string[] = []): Program {

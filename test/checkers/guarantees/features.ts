@@ -38,8 +38,6 @@ export type Tools = Draw & {
 export interface Feature {
   /** The public options that this entry sets, as space-separated `Type.option`. */
   readonly covers?: string;
-  /** The first release that has it. */
-  readonly since?: string;
   /** How many times more often than others it is chosen. */
   readonly weight?: number;
   /** Features that it needs in order to do anything. */
@@ -114,14 +112,12 @@ function withLimiter(t: Tools): Pick<Program, "limiter"> {
 /** Jobs in two lanes that have no settings of their own, under a setting of the queue. */
 const tenants = (covers: string, limits: (tools: Tools) => Options): Feature =>
   option(covers, ({ int }) => ({ lane: `tenant-${int(1, 2)}` }), {
-    since: "0.3.0",
     setup: (t) => [t.call("setLimits", limits(t))],
   });
 
 const JOB_OPTIONS: Record<string, Feature> = {
   delay: option("JobOptions.delay", ({ ms }) => ({ delay: ms(1, 25) })),
   "delay until a date": option("JobOptions.delay", ({ ms }) => ({ delay: ms(1, 25) }), {
-    since: "0.6.0",
     program: () => ({ hasDateDelays: true }),
   }),
   priority: option("JobOptions.priority", ({ int }) => ({ priority: int(1, 2) })),
@@ -134,7 +130,7 @@ const JOB_OPTIONS: Record<string, Feature> = {
   expiry: option("JobOptions.expireIn JobOptions.ttl", (t) => ({ [t.oneOf("expireIn", "ttl")]: t.ms(1, 15) }), {
     weight: 2,
   }),
-  deadline: option("JobOptions.deadline", ({ ms }) => ({ deadline: ms(1, 30) }), { since: "0.4.0", weight: 2 }),
+  deadline: option("JobOptions.deadline", ({ ms }) => ({ deadline: ms(1, 30) }), { weight: 2 }),
   cost: option("JobOptions.cost", ({ int }) => ({ cost: int(2, 4) })),
   lane: option("JobOptions.lane JobOptions.concurrencyKey", (t) => ({ [t.oneOf("lane", "concurrencyKey")]: "free" })),
   "keep completed": option("JobOptions.removeOnComplete", (t) => ({
@@ -145,7 +141,6 @@ const JOB_OPTIONS: Record<string, Feature> = {
   })),
   "keep result": option("JobOptions.keepResult", ({ ms }) => ({ keepResult: ms(10, 50) })),
   tags: option("JobOptions.tags", ({ oneOf }) => ({ tags: oneOf(["red"], ["blue"], ["red", "blue"]) }), {
-    since: "0.6.0",
   }),
   "job ID": option("JobOptions.jobId", ({ int }) => ({ jobId: `custom-${int(1, 2)}` }), { roles: ["single", "leaf"] }),
   "replace finished": option("JobOptions.replaceFinished", () => ({ jobId: "custom-1", replaceFinished: true }), {
@@ -183,25 +178,22 @@ const HANDLERS: Record<string, Feature> = {
   snooze: misstep("snooze"),
   "give back": misstep("give back"),
   "rate limit error": misstep("rate limit"),
-  "wait in seconds": { ...misstep("wait in seconds"), since: "0.13.0" },
-  "lane back-off": { ...misstep("lane back-off"), covers: "RateLimitOptions.scope", since: "0.3.0" },
-  "retry after": { ...misstep("retry after"), weight: 0.2, since: "0.9.0" },
+  "wait in seconds": misstep("wait in seconds"),
+  "lane back-off": { ...misstep("lane back-off"), covers: "RateLimitOptions.scope" },
+  "retry after": { ...misstep("retry after"), weight: 0.2 },
   hang: { job: ({ ms }) => ({ misstep: { does: "hang", times: 1, ms: ms(15) }, opts: { timeout: ms(2, 6) } }) },
   limiter: {
-    since: "0.3.0",
     covers: "LimiterOptions.* LimiterRunOptions.key LimiterKeyOptions.key",
     program: withLimiter,
     job: (t) => ({ ms: t.ms(1, 8), permit: t.oneOf({}, {}, { key: "tenant" }) }),
   },
   output: {
-    since: "0.4.0",
     covers: "WorkerOptions.keepOutput",
     job: () => ({ writes: true }),
     worker: () => ({ options: { keepOutput: "1h" } }),
     isSingleOnly: true,
   },
   limiterCost: {
-    since: "0.4.0",
     covers: "LimiterRunOptions.cost",
     program: withLimiter,
     job: (t) => ({ ms: t.ms(1, 8), permit: { cost: t.int(1, 2) } }),
@@ -250,24 +242,20 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
     program: () => ({ queueOptions: { defaultJobOptions: { attempts: 1 } } }),
   },
   definition: {
-    since: "0.6.0",
     covers:
       "*.jobOptions *.jobNames *.tagsOf QueueOptions.laneOf QueueOptions.messageNames QueueOptions.defaultSendOptions",
     program: () => ({ isDefined: true }),
   },
-  "move to a lane": { since: "0.13.0", needs: ["definition"], program: () => ({ movesJobs: true }) },
+  "move to a lane": { needs: ["definition"], program: () => ({ movesJobs: true }) },
   "declared limits": {
-    since: "0.7.0",
     needs: ["definition", "concurrency", "bulk"],
     program: (t) => ({ declaredLimits: { concurrency: t.int(1, 2), ...(t.chance() && { rate: rate(t) }) } }),
   },
   "changed limits": {
-    since: "0.13.0",
     needs: ["definition", "declared limits", "close worker"],
     worker: (t) => ({ limits: { rate: t.oneOf(null, { max: 1000, duration: "1s" }, { max: 2000, duration: "1s" }) } }),
   },
   "declared order": option("", ({ int }) => ({ lane: `tenant-${int(1, 2)}` }), {
-    since: "0.8.0",
     needs: ["definition"],
     program: () => ({ declaredLimits: { lanes: { ordered: true } } }),
     // Order is promised once a worker has stored it.
@@ -281,7 +269,6 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
     },
   }),
   "child schema": {
-    since: "0.3.0",
     covers: "WorkerOptions.queues",
     needs: ["schema"],
     // Gives every worker the `queues` option.
@@ -310,7 +297,6 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
 const ADDS: Record<string, Feature> = {
   bulk: { weight: 2, adds: (t) => [{ do: "addBulk", jobs: t.times(2, 5, () => t.job("single")) }] },
   "send that adds": {
-    since: "0.4.0",
     covers: "SendOptions.add",
     adds: (t) => {
       const workflow = { failures: 0, run: {}, sleepMs: t.ms(0, 3), wait: { for: "go", timeout: t.ms(1, 4) } };
@@ -319,7 +305,6 @@ const ADDS: Record<string, Feature> = {
     },
   },
   "redelivered messages": {
-    since: "0.5.0",
     covers: "SendOptions.keyTtl QueueOptions.messageSchemas",
     program: () => ({ queueOptions: { messageSchemas: true } }),
     adds: (t) => {
@@ -329,7 +314,6 @@ const ADDS: Record<string, Feature> = {
     },
   },
   "outage of a key": {
-    since: "0.5.0",
     needs: ["retry in bulk"],
     adds: (t) => {
       const workflow = {
@@ -363,13 +347,11 @@ const ADDS: Record<string, Feature> = {
     needs: ["flow"],
   }),
   "inherit lane": option("FlowJobOptions.inheritLane", () => ({ inheritLane: true }), {
-    since: "0.3.0",
     roles: ["branch"],
     needs: ["flow", "ordered lane"],
   }),
   spawn: { weight: 3, hasChildren: true, job: (t) => ({ spawns: t.times(1, 2, t.child) }) },
   steps: {
-    since: "0.3.0",
     weight: 2,
     covers: "StepRunOptions.* StepWaitOptions.*",
     job: ({ int, ms }) => ({
@@ -382,7 +364,6 @@ const ADDS: Record<string, Feature> = {
     }),
   },
   "commits and hooks": {
-    since: "0.8.0",
     job: (t) => {
       const workflow = FEATURES["steps"]!.job!(t).workflow!;
       return { workflow: { ...workflow, run: { ...workflow.run, commit: t.chance() }, hasHook: true } };
@@ -391,7 +372,6 @@ const ADDS: Record<string, Feature> = {
   // Its jobs keep attempts to spare and spawn none that could fail, because a blocked job waits for minutes.
   // test/checkers/workflows/blocking/ has those outages.
   "blocking workflow": {
-    since: "0.8.0",
     roles: ["single", "leaf"],
     job: (t) => ({
       ...FEATURES["steps"]!.job!(t),
@@ -403,11 +383,9 @@ const ADDS: Record<string, Feature> = {
     isSingleOnly: true,
   },
   "lost parts": {
-    since: "0.13.0",
     job: (t) => ({ workflow: { ...FEATURES["steps"]!.job!(t).workflow!, isLossy: true } }),
   },
   "step cache": {
-    since: "0.5.0",
     covers: "WorkerOptions.stepCacheBytes",
     job: (t) => ({ workflow: { ...FEATURES["steps"]!.job!(t).workflow!, paddingBytes: 33_000, isInterrupted: true } }),
     worker: ({ oneOf }) => ({ options: { stepCacheBytes: oneOf(0, 50_000, 2 ** 20) } }),
@@ -459,7 +437,7 @@ const WORKERS: Record<string, Feature> = {
   pool: workerOption(
     "WorkerPoolOptions.concurrency WorkerOptions.pool WorkerOptions.weight",
     ({ int }) => ({ weight: int(1, 3) }),
-    { since: "0.3.0", program: ({ int }) => ({ pool: { concurrency: int(1, 3) } }) },
+    { program: ({ int }) => ({ pool: { concurrency: int(1, 3) } }) },
   ),
   "no prefetch": workerOption("WorkerOptions.prefetch", () => ({ prefetch: 0 }), { isSingleOnly: true }),
   "worker timeout": workerOption(
@@ -494,9 +472,8 @@ const WORKERS: Record<string, Feature> = {
 const OPERATOR: Record<string, Feature> = {
   retry: { weight: 3, acts: (t) => [t.callOn("dead", "retry", "$id")] },
   "retry completed": { needs: ["keep completed"], acts: (t) => [t.callOn("completed", "retry", "$id", "completed")] },
-  "retry flow": { since: "0.3.0", weight: 2, acts: (t) => [t.callOn("dead", "retryFlow", "$id")] },
+  "retry flow": { weight: 2, acts: (t) => [t.callOn("dead", "retryFlow", "$id")] },
   "skip failed children": {
-    since: "0.3.0",
     covers: "RetryOptions.state RetryOptions.skipFailedChildren RetryJobsOptions.skipFailedChildren",
     acts: (t) => [
       t.oneOf(
@@ -506,7 +483,6 @@ const OPERATOR: Record<string, Feature> = {
     ],
   },
   "retry with messages": {
-    since: "0.7.0",
     covers: "RetryOptions.messages RetryJobsOptions.messages",
     needs: ["steps"],
     acts: (t) => {
@@ -515,7 +491,6 @@ const OPERATOR: Record<string, Feature> = {
     },
   },
   "send messages": {
-    since: "0.3.0",
     covers: "SendOptions.key",
     needs: ["steps"],
     acts: (t) =>
@@ -525,7 +500,6 @@ const OPERATOR: Record<string, Feature> = {
       }),
   },
   "send by tag": {
-    since: "0.6.0",
     covers: "SendToJobsOptions.*",
     needs: ["steps", "tags"],
     acts: (t) =>
@@ -536,13 +510,11 @@ const OPERATOR: Record<string, Feature> = {
       }),
   },
   "cancel by tag": {
-    since: "0.6.0",
     covers: "JobFilter.tag",
     needs: ["tags"],
     acts: (t) => [t.call("cancelJobs", { tag: t.oneOf("red", "blue") }, { reason: "bulk" })],
   },
   "retry from a step": {
-    since: "0.3.0",
     covers: "RetryOptions.fromStep",
     needs: ["steps"],
     // Few other workflows die, so without this one the retry would seldom find a job that has the step.
@@ -554,7 +526,6 @@ const OPERATOR: Record<string, Feature> = {
     acts: (t) => [t.callOn("dead", "retry", "$id", { fromStep: t.oneOf("work", "rest") })],
   },
   "act on suspended jobs": {
-    since: "0.3.0",
     covers: "*.suspended",
     needs: ["steps"],
     acts: (t) => [
@@ -572,11 +543,9 @@ const OPERATOR: Record<string, Feature> = {
   },
   cancel: { weight: 2, acts: (t) => [t.callOn(t.oneOf(WAITING, `${WAITING} active`), "cancel", "$id")] },
   "cancel with the words of another cause": {
-    since: "0.13.0",
     acts: (t) => [t.callOn("active", "cancel", "$id", t.oneOf("deadline exceeded", ...FIXED_TEXTS))],
   },
   "cancel in bulk": {
-    since: "0.4.0",
     covers: "CancelJobsOptions.reason",
     weight: 2,
     acts: (t) => [
@@ -601,7 +570,6 @@ const OPERATOR: Record<string, Feature> = {
     acts: (t) => [t.call("removeJobs", { state: t.oneOf("pending", "scheduled", "dead", "awaiting_children") })],
   },
   "act by kind of wait": {
-    since: "0.5.0",
     covers: "JobFilter.waitKind",
     acts: (t) => [
       t.call(
@@ -615,7 +583,6 @@ const OPERATOR: Record<string, Feature> = {
     ],
   },
   "act by due time": {
-    since: "0.13.0",
     covers: "JobFilter.dueBy",
     acts: (t) => [t.call(t.oneOf("cancelJobs", "promoteJobs"), { dueBy: t.oneOf(0, 8e12) })],
   },
@@ -624,13 +591,11 @@ const OPERATOR: Record<string, Feature> = {
     acts: (t) => [t.call("drain", { lanes: t.chance(), scheduled: t.chance() })],
   },
   "drain scheduled": {
-    since: "0.3.0",
     covers: "DrainOptions.scheduled",
     acts: (t) => [t.call("drain", { lanes: t.chance(), scheduled: true })],
   },
-  "undecided drain": { since: "0.13.0", acts: (t) => [t.call("drain", {})] },
+  "undecided drain": { acts: (t) => [t.call("drain", {})] },
   "clean lanes": {
-    since: "0.13.0",
     covers: "CleanOptions.lanes",
     acts: (t) => [t.call("clean", { state: "pending", lanes: t.chance() })],
   },
@@ -658,7 +623,6 @@ const OPERATOR: Record<string, Feature> = {
       template ? [{ ...call("runJobScheduler", template.label), queue: template.queue }] : [],
   },
   "pause scheduler": {
-    since: "0.3.0",
     needs: ["scheduler"],
     acts: ({ call, template }) =>
       template
@@ -667,7 +631,6 @@ const OPERATOR: Record<string, Feature> = {
   },
   "pause queue": { acts: (t) => [t.call("pause"), t.call("resume")] },
   "lift rate limit": {
-    since: "0.9.0",
     needs: ["rate limit error", "lane back-off"],
     acts: (t) => [t.call("lift rate limit"), ...LANES.map((lane) => ({ ...t.call("lift rate limit"), lane }))],
   },
@@ -686,7 +649,6 @@ const FAULTS: Record<string, Feature> = {
     acts: ({ worker, int }) => [{ do: "crash", worker: worker.worker, afterCalls: int(0, 6) }, worker],
   },
   signal: {
-    since: "0.13.0",
     acts: ({ worker, ms }) => [{ do: "crash", worker: worker.worker, afterCalls: 0, finishMs: ms(0, 10) }, worker],
   },
   "worker loses reply": {

@@ -133,10 +133,6 @@ export interface History {
   readonly isVirtual: boolean;
   /** The servers or the network failed meanwhile. */
   readonly isDisrupted?: boolean;
-  /** Whether the build has the worker event `dead`. */
-  readonly reportsDeaths?: boolean;
-  /** Whether the build has the channel `emq:step:end`. */
-  readonly publishesSteps?: boolean;
 }
 
 /** One line per event, for failure messages. */

@@ -4,7 +4,7 @@
  */
 
 import { playOn, type Stage } from "../runner/stage.ts";
-import { isAtLeast, type Target } from "../runner/target.ts";
+import type { Target } from "../runner/target.ts";
 import { Caller } from "./caller.ts";
 import { damagedSighting, onlyIfDamaged, untilDamaged } from "./folder/damaged-jobs.ts";
 import type { JobData } from "./handler.ts";
@@ -42,8 +42,6 @@ export async function play(program: Program, target: Target): Promise<History> {
     events,
     isVirtual: session.hasExactTiming,
     isDisrupted: session.isDisrupted,
-    reportsDeaths: fleet.reportsDeaths,
-    publishesSteps: isAtLeast(target, "0.12.0"),
   };
 }
 
@@ -83,7 +81,7 @@ class Player {
     const isIdle = (await this.#untilIdle()) || ((await this.#retryInterruptedSpawns()) && (await this.#untilIdle()));
     // Callers poll for a result at least every 10 s.
     if (isIdle) await this.#within(12_000, Promise.all(waits));
-    if (isIdle && this.#fleet.reportsDeaths) await this.#patiently(() => this.#untilSwept());
+    if (isIdle) await this.#patiently(() => this.#untilSwept());
     this.#session.report({ type: "final", jobs: await this.#patiently(() => this.#finalJobs()) });
     if (isIdle) await this.#patiently(() => this.#watchOutput());
     if (isIdle) await this.#patiently(() => this.#fleet.reportRates());
@@ -118,7 +116,7 @@ class Player {
       this.#fleet.replaceMissing();
       if ((await this.#looksIdle()) && (await this.#looksIdle()) && progress() === seen) return true;
       if (++polls !== PROMOTE_AFTER_POLLS) continue;
-      if (isAtLeast(target, "0.13.0")) await this.#freeBlockedWorkflows();
+      await this.#freeBlockedWorkflows();
       for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{}] });
     }
     return false;
@@ -241,10 +239,9 @@ class Player {
   async #leftovers(): Promise<string[]> {
     const { program, observers, stage, target } = this.#session;
     for (const step of program.setup) await undoSetting(step, this.#session);
-    const force = isAtLeast(target, "0.13.0") && { force: true };
     for (const queue of this.#queues) {
       for (const state of ["dead", "completed"] as const)
-        await observers[queue].clean({ state, olderThan: 0, ...force });
+        await observers[queue].clean({ state, olderThan: 0, force: true });
     }
     let names: string[] = [];
     // Workers deliver the last outcomes, and delete what has expired, within a few heartbeats. A lane that had only

@@ -1,7 +1,8 @@
 /** The guarantees hold for workflows on a server so slow that a few commands outlast a job's timeout. */
 
 import { expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../servers/upgrade/release.ts";
+import { currentBuild } from "../../servers/upgrade/release.ts";
+import { plantedBuild } from "../faults/plant.ts";
 import { Draw } from "../runner/draw.ts";
 import { randomSeeds } from "../runner/seeds.ts";
 import { memoryTarget, type Target } from "../runner/target.ts";
@@ -39,8 +40,8 @@ it("workflows that hang while they poll their children time out", { timeout: 7_2
   await checkAll(pollingPrograms(target), target);
 });
 
-it("the checker finds that polling hides a hang in 0.11.0", { timeout: 7_200_000 }, async () => {
-  const target = memoryTarget(await releasedBuild("0.11.0"));
+it("the checker finds that polling hides a hang", { timeout: 7_200_000 }, async () => {
+  const target = memoryTarget(await plantedBuild("polling for children is not timed"));
   const found = await findFaults(pollingPrograms(target), target, ["pollingHidesNoHang"]);
   expect([...found.keys()]).toContain("pollingHidesNoHang");
 });

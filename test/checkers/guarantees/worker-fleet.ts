@@ -5,7 +5,6 @@ import { inspect } from "node:util";
 import type * as Api from "../../../src/index.ts";
 import { SILENT } from "../../support/silent-logger.ts";
 import type { SimulatedProcess } from "../../support/simulated-process.ts";
-import { isAtLeast } from "../runner/target.ts";
 import { workerTimes } from "./freezes.ts";
 import { createHandlers, type Job, SECRET } from "./handler.ts";
 import type { Event, Report, StepMessage } from "./history.ts";
@@ -54,10 +53,6 @@ export class WorkerFleet {
     if (name !== undefined) this.#session.report({ type: "step published", ...message, worker: name });
   };
 
-  get reportsDeaths(): boolean {
-    return isAtLeast(this.#session.target, "0.5.0");
-  }
-
   get(name: string): Member | undefined {
     const member = this.#members.get(name);
     return member?.isGone ? undefined : member;
@@ -79,7 +74,7 @@ export class WorkerFleet {
     const queue = (isDefined ? this.#session.definitionOf(step.queue, limits, otherLane) : name) as string;
     // The rules expect no history.
     const all =
-      isDefined || (!step.isBatch && isAtLeast(this.#session.target, "0.13.0"))
+      isDefined || !step.isBatch
         ? { workflowHistory: false as const, ...options }
         : options;
     const worker = (
@@ -88,7 +83,6 @@ export class WorkerFleet {
     this.#members.set(step.worker, { step, worker, process, isGone: false });
     const report = (report: Report) => process.isCrashed || this.#session.report(report);
     worker.on("completed", ({ id }) => report({ type: "completed", worker: step.worker, id }));
-    if (this.reportsDeaths)
       worker.on("dead", ({ id }, { reason }) => report({ type: "dead", worker: step.worker, id, reason }));
     worker.on("failed", (_job, error) => {
       if ((error as { code?: string }).code === "folder_damaged") this.damagedAttempts++;

@@ -15,7 +15,7 @@ import * as progress from "./rules/progress.ts";
 const RULES = { ...limits, ...progress, ...fairness };
 
 export const { checkAll, checkSeeds, programsOf, findFaults, shrunk } = runnerOf<Program, History, Target>({
-  generate: (seed, target) => programFor(target, seed),
+  generate: generateProgram,
   play,
   judge: (program, history) => applyRules(RULES, program, history),
   situations: (_, history) => history.map(({ type }) => type),
@@ -23,10 +23,6 @@ export const { checkAll, checkSeeds, programsOf, findFaults, shrunk } = runnerOf
   programText,
   historyText,
 });
-
-export function programFor({ build }: Target, seed: number): Program {
-  return generateProgram(seed, "runAll" in build.api.Limiter);
-}
 
 /** The program without one step, or with fewer jobs in one. */
 function smallerPrograms(program: Program): Program[] {

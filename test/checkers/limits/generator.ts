@@ -15,16 +15,15 @@ import {
 const QUEUES = ["first", "second", "third"];
 const LIMITERS = ["api", "quota"];
 
-/** `hasNewApi` adds what 0.3.0 lacks: `cost`, `pauseFor` and `runAll`. */
-export function generateProgram(seed: number, hasNewApi: boolean): Program {
+export function generateProgram(seed: number): Program {
   const draw = new Draw(seed, 100);
   const queues = QUEUES.slice(0, draw.int(1, 3));
   const limiters = Object.fromEntries(LIMITERS.map((name) => [name, limitsOf(draw)]));
-  const usual = workOf(draw, hasNewApi);
+  const usual = workOf(draw);
   const adds: Add[] = [];
   const add = (count: number, own: Partial<Add> = {}): Add => {
     const lane = draw.oneOf(undefined, "acme", "acme", "globex");
-    const work = draw.chance(0.6) ? usual : workOf(draw, hasNewApi);
+    const work = draw.chance(0.6) ? usual : workOf(draw);
     const name = `job${adds.length}`;
     const priority = draw.oneOf(0, 5, 5);
     adds.push({ do: "add", name, count, queue: draw.oneOf(...queues), ...(lane && { lane }), priority, work, ...own });
@@ -48,8 +47,8 @@ export function generateProgram(seed: number, hasNewApi: boolean): Program {
       return { do: draw.oneOf("cancel", "remove"), job: `${name}-${draw.int(0, count - 1)}` };
     },
     () => ({ do: "deploy", factor: draw.oneOf(1, 10) }),
+    () => ({ do: "pause", limiter: draw.oneOf(...LIMITERS), ms: draw.ms(5, 60) }),
   ];
-  if (hasNewApi) actions.push(() => ({ do: "pause", limiter: draw.oneOf(...LIMITERS), ms: draw.ms(5, 60) }));
   const backlog = { ...add(draw.int(12, 30), { priority: 5, work: usual }), at: 0 };
   let at = 0;
   const later = draw.times(2, 8, () => {
@@ -96,11 +95,11 @@ function limitsOf(draw: Draw): Limits {
   return draw.oneOf<Limits>({ rate }, { rate }, { concurrency }, { rate, concurrency });
 }
 
-function workOf(draw: Draw, hasNewApi: boolean): Work {
+function workOf(draw: Draw): Work {
   const need = (limiter: string): Need => ({
     limiter,
     ...(limiter === "quota" && draw.chance() && { key: draw.oneOf("acme", "globex") }),
-    ...(hasNewApi && draw.chance(0.15) && { cost: 2 }),
+    ...(draw.chance(0.15) && { cost: 2 }),
   });
   const [api, quota] = [need("api"), need("quota")];
   const both = draw.chance() ? [api, quota] : [quota, api];
@@ -110,11 +109,11 @@ function workOf(draw: Draw, hasNewApi: boolean): Work {
     { needs: [api], how: "in turn" },
     { needs: draw.oneOf([api, api], both), how: "in turn" },
     { needs: both, how: "nested" },
-    { needs: both, how: hasNewApi ? "together" : "nested" },
+    { needs: both, how: "together" },
   );
   const callMs = draw.ms(0, 6);
   if (!draw.chance(0.2)) return { ...shape, callMs };
   // A workflow goes round several times, as an agent does.
-  const needs = shape.how === "in turn" && hasNewApi ? [...shape.needs, api, api] : shape.needs;
+  const needs = shape.how === "in turn" ? [...shape.needs, api, api] : shape.needs;
   return { ...shape, needs, callMs, inStep: true };
 }

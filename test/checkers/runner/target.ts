@@ -74,9 +74,3 @@ let opened = 0;
 function monotonicMs(): number {
   return Number(process.hrtime.bigint() / 1000n) / 1000;
 }
-
-/** Whether the target's build has what release `since` introduced. */
-export function isAtLeast({ build }: Target, since: string): boolean {
-  const { version } = build.load("echomq/package.json") as { version: string };
-  return since.localeCompare(version, "en", { numeric: true }) <= 0;
-}

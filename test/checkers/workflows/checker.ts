@@ -22,12 +22,6 @@ export const { check, checkAll, programsOf, findFaults, shrunk } = runnerOf<Prog
   historyText,
 });
 
-export function programFor({ build, unitMs }: Target, seed: number, choices: Choices = {}): Program {
-  const { version } = build.load("echomq/package.json") as { version: string };
-  return generateProgram(seed, {
-    unitMs,
-    hasUndo: version !== "0.3.0",
-    keepsMessages: !/^0\.[345]\./.test(version),
-    ...choices,
-  });
+export function programFor({ unitMs }: Target, seed: number, choices: Choices = {}): Program {
+  return generateProgram(seed, { unitMs, ...choices });
 }

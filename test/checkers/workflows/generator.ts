@@ -45,10 +45,6 @@ export interface Choices {
 
 interface Abilities extends Choices {
   readonly unitMs: number;
-  /** Whether the build has `undo`, `step.shield`, `step.race`, deadlines and `force`. */
-  readonly hasUndo: boolean;
-  /** Whether the build has the `send` option `ifDead`. */
-  readonly keepsMessages?: boolean;
 }
 
 /** Enough children for the child index, and enough lanes for the ring's overflow. */
@@ -192,11 +188,11 @@ class Generator {
       (Object.keys(weights) as Name[])
         .filter((name) => name === always || (chance(0.65) && !never.includes(name)))
         .flatMap((name) => Array.from({ length: weights[name] }, () => name));
-    this.#kinds = some(NODE_WEIGHTS, "run", abilities.hasUndo ? [] : ["step.race", "shield"]);
+    this.#kinds = some(NODE_WEIGHTS, "run", []);
     // A sandbox outlives the simulated crash of its worker, and cannot see the blips.
     this.#actions = some(ACTION_WEIGHTS, "send", abilities.sandbox ? ["crash", "blip"] : []);
     this.#failureRate = oneOf(0, 0.15, 0.3);
-    this.#undoRate = abilities.hasUndo ? oneOf(0, 0.5, 0.9) : 0;
+    this.#undoRate = oneOf(0, 0.5, 0.9);
     this.#changeRate = this.#actions.includes("deploy") ? oneOf(0, 0.25) : 0;
     if (abilities.load === "backlog") this.#kinds.push(...Array<"wait">(12).fill("wait"));
     this.#versioning = abilities.versionings && oneOf(...abilities.versionings);
@@ -216,7 +212,7 @@ class Generator {
     const hasParent = chance(0.15);
     const hasOneQueue = !this.#actions.includes("drain") && chance(0.4);
     const rounds: Round[] = [{ actions: this.#timeline(5) }, ...times(1, 3, () => this.#laterRound(hasParent))];
-    if (this.#abilities.keepsMessages && this.#seed % 3 === 0)
+    if (this.#seed % 3 === 0)
       rounds[1] = { ...rounds[1]!, whileDead: { name: "a", ifDead: "keep" } };
     if (this.#editRate > 0 && this.#deployCount === 0)
       rounds[0] = { actions: rounds[0]!.actions.toSpliced(int(0, 2), 0, { afterMs: ms(0, 12), ...this.#deploy() }) };
@@ -238,7 +234,7 @@ class Generator {
       ...(hasParent && { hasParent }),
       ...(chance(0.2) && { hasOrderedLane: true }),
       ...(sandbox && { sandbox }),
-      ...(this.#abilities.hasUndo && chance(0.12) && { deadline: ms(2, 40) }),
+      ...(chance(0.12) && { deadline: ms(2, 40) }),
       ...(this.#startsOn === 2 && { startsOn: 2 }),
       ...(this.#versioning && chance(0.1) && this.#withLargeJournal(code)),
       ...(this.#versioning && chance(0.3) && this.#withRejections(this.#versioning)),
@@ -357,7 +353,7 @@ class Generator {
         return { kind, name, for: oneOf(["a"], ["a"], ["b"], ["a", "b"]), ...alsoFor, ...timeout };
       }
       case "call": {
-        const deadline = this.#abilities.hasUndo && chance(0.25) && { deadline: ms(1, 12) };
+        const deadline = chance(0.25) && { deadline: ms(1, 12) };
         return { kind, name, body: childCode(), ...this.#oddValue(), ...this.#undo(scope), ...deadline };
       }
       case "children":
@@ -377,7 +373,7 @@ class Generator {
         // After a cancellation, only a block in a shield runs.
         const cleanUp = (): Code => {
           const block = this.#block({ ...scope, isCleanUp: true });
-          return this.#abilities.hasUndo && chance()
+          return chance()
             ? [{ kind: "shield", name: this.#name("shield"), body: block }]
             : block;
         };
@@ -500,8 +496,8 @@ class Generator {
       case "send":
         return [{ do: kind, messages: times(1, oneOf(1, 1, 3), message) }];
       case "cancel":
-        if (this.#abilities.hasUndo && chance(0.15)) return [{ do: kind, inBulk: true }];
-        return [{ do: kind, ...(this.#abilities.hasUndo && chance(0.12) && { force: true }) }];
+        if (chance(0.15)) return [{ do: kind, inBulk: true }];
+        return [{ do: kind, ...(chance(0.12) && { force: true }) }];
       case "drain":
         return [{ do: "pause", ms: ms(5, 20) }, { do: "cancel" }, { do: kind }];
       case "pause": {

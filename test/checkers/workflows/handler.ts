@@ -25,8 +25,6 @@ export interface Host {
   readonly childOptions: Api.JobOptions;
   /** The queue that gets the jobs of `step.add`. Its job `inbox` gets the messages of `step.send`. */
   readonly sinkQueue: string;
-  /** An undo without attempts of its own gets those of its step, so that it fails instead of blocking the job. */
-  readonly limitsUndos: boolean;
   readonly limiter?: Api.Limiter;
   readonly report: (report: Report) => void;
   /** Adds one to a counter that all workers share, and returns it. */
@@ -307,7 +305,8 @@ class Run {
     const { name, undo } = node;
     if (undo === undefined || !this.#has(undo)) return {};
     const ofStep = node.kind === "run" ? (node.attempts ?? 1) : this.#host.childOptions.attempts;
-    const undoAttempts = undo.attempts ?? (this.#host.limitsUndos ? ofStep : undefined);
+    // Without a limit, the undo would block the job instead of failing.
+    const undoAttempts = undo.attempts ?? ofStep;
     return {
       undo: (context: Api.UndoContext) => {
         const execute = () => this.#execute(name, undo, context);

@@ -153,7 +153,7 @@ class Player {
   /** Replaces a plain retry that would be refused by one from the first step that was undone. */
   async #asAdvised(retry: Retry): Promise<Retry> {
     const pick = this.#storedSteps().findIndex(({ undos }) => undos.length > 0);
-    const isOver = pick >= 0 && this.#session.blocksByDefault && (await this.#operator.isOver());
+    const isOver = pick >= 0 && (await this.#operator.isOver());
     return isOver ? { by: "fromStep", pick } : retry;
   }
 

@@ -14,7 +14,7 @@ const { code } = await transformWithOxc(readFileSync(HANDLER, "utf8"), HANDLER);
 
 export type HostSettings = Pick<
   Host,
-  "worker" | "version" | "versioning" | "unitMs" | "childQueue" | "childOptions" | "sinkQueue" | "limitsUndos"
+  "worker" | "version" | "versioning" | "unitMs" | "childQueue" | "childOptions" | "sinkQueue"
 >;
 
 export class SandboxModules {

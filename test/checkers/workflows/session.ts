@@ -22,8 +22,6 @@ export class Session {
   /** The blips that have not struck yet. */
   readonly blips = new Set<Blip>();
   readonly loops: EventLoops | undefined;
-  /** The rules expect errors to end a job or an undo after its attempts. This build needs settings for that. */
-  readonly blocksByDefault: boolean;
   readonly #witness: StoreWitness | undefined;
   readonly #counts = new Map<string, number>();
 
@@ -33,7 +31,6 @@ export class Session {
     this.target = target;
     this.stage = stage;
     this.api = stage.api;
-    this.blocksByDefault = !/^0\.\d\./.test((target.build.load("echomq/package.json") as { version: string }).version);
     const { unitMs, timeout = 0 } = program;
     // A definition keeps completed workflows by default.
     const kept = program.versioning?.isDefined ? {} : { removeOnComplete: false };

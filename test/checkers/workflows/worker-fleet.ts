@@ -149,7 +149,6 @@ export class WorkerFleet {
       childQueue,
       childOptions: session.jobOptions,
       sinkQueue: session.sinkQueue,
-      limitsUndos: session.blocksByDefault,
     };
     const limiter = JSON.stringify(nodesOf(program.code)).includes("usesLimiter")
       ? new api.Limiter(`${stage.prefix}provider`, { concurrency: 1000, connection, logger: SILENT })
@@ -179,7 +178,8 @@ export class WorkerFleet {
       });
     };
     const codec = session.codecOption("worker");
-    const setting = session.blocksByDefault && needsSetting(program) && ({ ifExhausted: "dead" } as const);
+    // The rules expect errors to end a job after its attempts.
+    const setting = needsSetting(program) && ({ ifExhausted: "dead" } as const);
     const definition = versioning?.isDefined
       ? api.defineQueue(stage.prefix + queue, {
           workflows: { workflow: { ...setting }, child: { ...setting } },

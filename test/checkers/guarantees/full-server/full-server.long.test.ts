@@ -1,7 +1,8 @@
 /** A full server drains where it can, and no refusal undoes or kills a job. */
 
 import { expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { currentBuild } from "../../../servers/upgrade/release.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { rounds } from "../../../support/random/rounds.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
 import { memoryTarget } from "../../runner/target.ts";
@@ -30,18 +31,18 @@ it("backlogs whose jobs add others keep the rules of a full server", PATIENT, as
 });
 
 it.for(["step.add", "step.send", "step.add in an undo"] as const)(
-  "the checker finds that 0.11.0 times out a %s that waits in line",
+  "the checker finds the timeout of a %s that waits in line",
   PATIENT,
   async (shape) => {
     const backlogs = [{ shape, jobs: 10, workMs: 0, hasLanes: false, isLimited: false }];
     const program = { ...generateProgram(7), backlogs };
-    const { violations } = await check(program, memoryTarget(await releasedBuild("0.11.0")));
+    const { violations } = await check(program, memoryTarget(await plantedBuild("a write that waits in line is timed")));
     expect(violations.map(({ text }) => text).join("\n")).toMatch("timed out");
   },
 );
 
-it("the checker finds that 0.10.0 stands still and repeats work", PATIENT, async () => {
-  const target = memoryTarget(await releasedBuild("0.10.0"));
+it("the checker finds a server that stands still and repeats work", PATIENT, async () => {
+  const target = memoryTarget(await plantedBuild("a full server allows no overdraft, and refused work repeats at once"));
   const backlog = { jobs: 10, workMs: 0, hasLanes: false, isLimited: false };
   const backlogs = (["step.add", "queue.add"] as const).map((shape) => ({ ...backlog, shape }));
   const program = {

@@ -1,7 +1,8 @@
 /** A cancelled job can be replaced at once, and a retried one keeps its data, on every engine. */
 
 import { describe, expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { currentBuild } from "../../../servers/upgrade/release.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { whyNoNative } from "../../../support/server/native-module.ts";
 import { withReason } from "../../../support/skip-reason.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
@@ -34,14 +35,14 @@ describe.skipIf(whyNoNative())(withReason("with the native module", whyNoNative(
   it("on a server", () => checkOn("native"));
 });
 
-it("the checker finds the requests that 0.7.0 loses", async () => {
-  const target = memoryTarget(await releasedBuild("0.7.0"));
+it("the checker finds lost requests", async () => {
+  const target = memoryTarget(await plantedBuild("an add cannot replace a cancelled job"));
   const seeds = randomSeeds(5 * KIND_COUNT).filter((seed) => generateProgram(seed, 1).kind === "replaceFinished");
   await expect(checkReplacements(seeds, target)).rejects.toThrow("the last request did");
 });
 
-it("the checker finds the runs of 0.11.0 that mix two versions", async () => {
-  const target = memoryTarget(await releasedBuild("0.11.0"));
+it("the checker finds runs that mix two versions", async () => {
+  const target = memoryTarget(await plantedBuild("an add replaces the data of a started workflow"));
   const reports: string[] = [];
   for (const seed of randomSeeds(60)) await checkVersions([seed], target).catch((error) => reports.push(String(error)));
   expect(reports.join()).toContain("replayed a step of version");

@@ -1,7 +1,8 @@
 /** A retry warns of what it repeats and deletes, and a rerun does not undo the steps that it has kept. */
 
 import { expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { currentBuild } from "../../../servers/upgrade/release.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
 import { memoryTarget } from "../../runner/target.ts";
 import { checkSeeds } from "./checker.ts";
@@ -11,12 +12,12 @@ it("on the embedded engine", async () => {
   expect(kinds).toEqual(expect.arrayContaining(["repeats_completed", "deletes_child"]));
 });
 
-it("the checker finds the warnings that 0.11.0 lacks", async () => {
-  const target = memoryTarget(await releasedBuild("0.11.0"));
+it("the checker finds a missing warning", async () => {
+  const target = memoryTarget(await plantedBuild("a retry does not warn of repeated work"));
   await expect(checkSeeds(randomSeeds(150), target)).rejects.toThrow("without a warning");
 });
 
-it("the checker finds that 0.12.0 refunds a completed job", async () => {
-  const target = memoryTarget(await releasedBuild("0.12.0"));
+it("the checker finds the refund of a completed job", async () => {
+  const target = memoryTarget(await plantedBuild("a rerun undoes the steps that it has kept"));
   await expect(checkSeeds(randomSeeds(300), target)).rejects.toThrow("was undone by its rerun");
 });

@@ -121,7 +121,7 @@ function mayBeForgotten({ program, jobs }: Facts, job: JobSpec): boolean {
 
 /** Only a crash or a lost reply may lose the report of a death. */
 function reportsEveryDeath(facts: Facts): boolean {
-  return facts.history.reportsDeaths === true && !facts.hasLostReplies && facts.eventsOf("crash").length === 0;
+  return !facts.hasLostReplies && facts.eventsOf("crash").length === 0;
 }
 
 function reasonsReported(facts: Facts, id: string): string[] {

@@ -83,7 +83,6 @@ export function* keysOutlastJobs(facts: Facts): Iterable<string> {
 
 /** Each call of a function or an undo has one message with its outcome, and nothing else has one. */
 export function* callsArePublishedOnce(facts: Facts): Iterable<string> {
-  if (facts.history.publishesSteps !== true) return;
   const textOf = (end: Omit<StepMessage, "queue" | "workMs" | "waitMs">) =>
     `${end.isUndo ? "undo" : "step"} ${end.step} of ${end.name} ${end.id} ${end.outcome} in ${end.worker}`;
   const unmatched = facts

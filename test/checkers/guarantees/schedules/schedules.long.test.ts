@@ -1,10 +1,10 @@
 /** A change of schedule neither repeats nor skips a run. */
 
 import { expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { currentBuild } from "../../../servers/upgrade/release.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
-import { checkAll, checkSeeds } from "./checker.ts";
-import { programFor } from "./program.ts";
+import { checkSeeds } from "./checker.ts";
 
 it("on the embedded engine", async () => {
   expect((await checkSeeds(randomSeeds(120), currentBuild())).map(String).sort()).toEqual([
@@ -17,8 +17,7 @@ it("on the embedded engine", async () => {
   ]);
 });
 
-it("the checker finds that 0.12.0 repeats or skips runs", async () => {
-  const isOldKind = (program: object) => !/"interval"|"limit"/.test(JSON.stringify(program));
-  const checked = checkAll(randomSeeds(2000).map(programFor).filter(isOldKind), await releasedBuild("0.12.0"));
+it("the checker finds repeated or skipped runs", async () => {
+  const checked = checkSeeds(randomSeeds(2000), await plantedBuild("a new time zone restarts a schedule"));
   await expect(checked).rejects.toThrow("A run is repeated or skipped");
 });

@@ -1,7 +1,8 @@
 /** Errors, log lines and cancellation reasons reach neither the store of an encrypted queue nor an HTTP caller. */
 
 import { expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { currentBuild } from "../../../servers/upgrade/release.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
 import { memoryTarget } from "../../runner/target.ts";
 import { checkSeeds } from "./checker.ts";
@@ -14,7 +15,9 @@ it("on the embedded engine", async () => {
   );
 });
 
-it("the checker finds both leaks of 0.12.0", async () => {
-  const target = memoryTarget(await releasedBuild("0.12.0"));
-  await expect(checkSeeds(randomSeeds(150), target)).rejects.toThrow(/unencrypted text.*an HTTP caller read/s);
+it.for([
+  ["errors are stored unencrypted", "unencrypted text"],
+  ["HTTP callers get any error's message", "an HTTP caller read"],
+] as const)("the checker finds that %s", async ([fault, report]) => {
+  await expect(checkSeeds(randomSeeds(150), memoryTarget(await plantedBuild(fault)))).rejects.toThrow(report);
 });

@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import { currentBuild, LATEST_RELEASE, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { rounds } from "../../../support/random/rounds.ts";
 import { whyNoNative } from "../../../support/server/native-module.ts";
 import { withReason } from "../../../support/skip-reason.ts";
@@ -52,12 +53,12 @@ it("with a worker of the latest release, alone and beside a current one", async 
   await checkAll(rounds(24), { ...site, workers: [old, { build: site.build }] });
 });
 
-it("finds the harm that retryFlow did in 0.8.0", async () => {
-  const site = memoryTarget(await releasedBuild("0.8.0"));
+it.for([
+  ["retryFlow runs a child that its parent has given up", "deliveriesArePaid"],
+  ["a step's function runs twice, with two keys", "nothingHappensTwice"],
+] as const)("finds that %s", async ([fault, rule]) => {
   const deeds = [[{ deed: "repair", afterMs: 0 }], [{ deed: "retry child's flow", afterMs: 0 }]] as const;
   const program = { seed: 1, ship: "job", refundFails: false, rounds: deeds, latencyMs: 0 } as const;
-  const brokenBy = async (ifExhausted: Program["ifExhausted"]) =>
-    (await check({ ...program, ifExhausted }, site)).violations.map(({ rule }) => rule);
-  expect(await brokenBy("block")).toContain("deliveriesArePaid");
-  expect(await brokenBy("dead")).toContain("nothingHappensTwice");
+  const { violations } = await check({ ...program, ifExhausted: "block" }, memoryTarget(await plantedBuild(fault)));
+  expect(violations.map((violation) => violation.rule)).toContain(rule);
 });

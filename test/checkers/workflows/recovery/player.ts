@@ -8,7 +8,7 @@ import type * as Api from "../../../../src/index.ts";
 import { SILENT } from "../../../support/silent-logger.ts";
 import type { SimulatedProcess } from "../../../support/simulated-process.ts";
 import { playOn, type Stage } from "../../runner/stage.ts";
-import { isAtLeast, type Target } from "../../runner/target.ts";
+import type { Target } from "../../runner/target.ts";
 import { type Action, type Order, type Outage, PHASES, type Phase, type Program } from "./generator.ts";
 import type { Ledger } from "./ledger.ts";
 import { defineShop, type Shop, shopHandlers } from "./shop.ts";
@@ -30,10 +30,6 @@ class Player {
   readonly #ledger: Ledger;
   readonly #shop: Shop;
   readonly #queue: Api.Queue;
-  /** Release 0.6.0 has neither `readOnly` nor `messages`. */
-  readonly #hasOptions: boolean;
-  /** Release 0.6.0 has no `ifExhausted`, and its bulk retries run undone orders again. */
-  readonly #canBlock: boolean;
   readonly #placed = new Map<string, Promise<unknown>>();
   readonly #workers: { worker: Pick<Api.Worker, "close">; process: SimulatedProcess }[] = [];
 
@@ -42,9 +38,7 @@ class Player {
     this.#program = program;
     this.#stage = stage;
     this.#ledger = ledger;
-    this.#hasOptions = isAtLeast(target, "0.7.0");
-    this.#canBlock = isAtLeast(target, "0.8.0");
-    this.#shop = defineShop(api, `${stage.prefix}shop`, target.unitMs, this.#canBlock);
+    this.#shop = defineShop(api, `${stage.prefix}shop`, target.unitMs);
     this.#queue = new api.Queue(this.#shop, {
       connection: stage.newProcess({ latencyMs: program.latencyMs }).connection,
       logger: SILENT,
@@ -102,7 +96,7 @@ class Player {
   }
 
   async #ask({ id }: Order): Promise<void> {
-    const options = { timeout: this.#stage.target.unitMs, ...(this.#hasOptions && { readOnly: true }) };
+    const options = { timeout: this.#stage.target.unitMs, readOnly: true };
     const reply = await this.#queue.ask(id, "status", undefined, options).catch((error: Api.EchoMQError) => {
       if (error.code !== "no_reply" && error.code !== "result_timeout") throw error;
       return error.code;
@@ -127,7 +121,7 @@ class Player {
     const shipments = isPaused ? await this.#shipmentsToCancel() : [];
     await queue.promoteJobs({ retrying: true });
     await queue.promoteJobs({ blocked: true });
-    const options = this.#hasOptions ? { messages } : {};
+    const options = { messages };
     let retried = name === undefined ? 0 : await queue.retryJobs({ name }, options);
     retried += await queue.retryJobs({}, { ...options, onSkip: (skip) => skipped.push(skip) });
     const left: Api.RetrySkip[] = [];
@@ -230,7 +224,7 @@ class Player {
       if (process.isCrashed) throw new Error("The process is gone");
       return this.#ledger;
     };
-    const worker = new build.api.Worker(this.#shop, shopHandlers(this.#shop, outside, unitMs, this.#canBlock), {
+    const worker = new build.api.Worker(this.#shop, shopHandlers(this.#shop, outside, unitMs), {
       connection: process.connection,
       logger: SILENT,
       concurrency: 4,

@@ -1,7 +1,8 @@
 /** The manual's procedure for recovering from an outage harms no customer. */
 
 import { expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { currentBuild } from "../../../servers/upgrade/release.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { rounds } from "../../../support/random/rounds.ts";
 import { fixedSeeds, randomSeeds } from "../../runner/seeds.ts";
 import { serverTarget } from "../../runner/server-target.ts";
@@ -41,9 +42,12 @@ it("with Lua scripts", { timeout: 7_200_000 }, async () => {
   expect(await checkSeeds(randomSeeds(8), await serverTarget("lua"))).toContain("charged");
 });
 
-it("finds the harm that 0.6.0 did", async () => {
-  const target = memoryTarget(await releasedBuild("0.6.0"));
-  const wanted = ["nobodyPaysTwice", "nothingIsDeliveredTwice", "cancelledOrdersAreNotCharged", "approvalsCount"];
-  const found = await findFaults(programsOf(fixedSeeds(200), target), target, wanted);
-  expect([...found.keys()]).toEqual(expect.arrayContaining(wanted));
+it.for([
+  ["a step's function runs twice, with two keys", ["nobodyPaysTwice", "nothingIsDeliveredTwice"]],
+  ["a bulk retry skips nothing", ["cancelledOrdersAreNotCharged"]],
+  ["a retry discards messages", ["approvalsCount"]],
+] as const)("the checker finds that %s", async ([fault, rules]) => {
+  const target = memoryTarget(await plantedBuild(fault));
+  const found = await findFaults(programsOf(fixedSeeds(200), target), target, rules);
+  expect([...found.keys()]).toEqual(expect.arrayContaining([...rules]));
 });

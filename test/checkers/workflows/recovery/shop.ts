@@ -6,8 +6,8 @@ import type { Ledger } from "./ledger.ts";
 
 export type Shop = ReturnType<typeof defineShop>;
 
-export function defineShop({ defineQueue, typed }: typeof Api, name: string, unitMs: number, canBlock: boolean) {
-  const setting = canBlock ? ({ ifExhausted: "dead" } as const) : {};
+export function defineShop({ defineQueue, typed }: typeof Api, name: string, unitMs: number) {
+  const setting = { ifExhausted: "dead" } as const;
   const [data, empty] = [typed<Order>(), typed<undefined>()];
   return defineQueue(name, {
     workflows: {
@@ -25,8 +25,8 @@ export function defineShop({ defineQueue, typed }: typeof Api, name: string, uni
 }
 
 /** `outside` throws once the worker's process has crashed, so that its leftover code has no effects. */
-export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number, canBlock: boolean) {
-  const limit = canBlock ? { undoAttempts: 3 } : {};
+export function shopHandlers(shop: Shop, outside: () => Ledger, unitMs: number) {
+  const limit = { undoAttempts: 3 };
   const withDatabase: Api.Middleware<{ runFrom: number }> = (_job, _context, next) => {
     outside().reach("database");
     return next({ runFrom: outside().entries.length });
