@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { COMMITS } from "../../tools/release/build-release.mjs";
+import { COMMITS } from "../../tools/release/build-release.ts";
 import { startBenchServer } from "../bench-server.mjs";
 import { installAll } from "../python/environments.mjs";
 import { spread } from "../report.ts";

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { buildRelease, COMMITS } from "../../tools/release/build-release.mjs";
+import { buildRelease, COMMITS } from "../../tools/release/build-release.ts";
 import { startBenchServer } from "../bench-server.mjs";
 import { conditionsOf, shown, spread } from "../report.ts";
 import { ROWS } from "../rows.mjs";

@@ -12,9 +12,9 @@ import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { buildPackages } from "./packages.mjs";
-import { repositoryUrl } from "./published-page.mjs";
+import { repositoryUrl } from "./published-page.ts";
 import { tryPackages } from "./trials.mjs";
-import { checkVersions } from "./versions.mjs";
+import { checkVersions } from "./versions.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 

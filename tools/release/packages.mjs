@@ -4,8 +4,8 @@
 
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { packedOf } from "./npm-pack.mjs";
-import { publishedPage, repositoryFields } from "./published-page.mjs";
+import { packedOf } from "./npm-pack.ts";
+import { publishedPage, repositoryFields } from "./published-page.ts";
 import { pythonWith, run } from "./run.mjs";
 
 /** Resolves to the path of each package in `out`. */

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { VERBS } from "../../dist/protocol/verbs.generated.js";
-import { buildRelease, COMMITS } from "./build-release.mjs";
+import { buildRelease, COMMITS } from "./build-release.ts";
 
 const release = Object.keys(COMMITS).at(-1);
 const published = join(await buildRelease(release), "dist/integrations/server/scripts.generated.js");

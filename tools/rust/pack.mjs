@@ -11,8 +11,8 @@ import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { packedOf } from "../release/npm-pack.mjs";
-import { repositoryFields, repositoryUrl } from "../release/published-page.mjs";
+import { packedOf } from "../release/npm-pack.ts";
+import { repositoryFields, repositoryUrl } from "../release/published-page.ts";
 import { MODULE_PATH } from "./module-path.ts";
 
 const root = join(fileURLToPath(import.meta.url), "../../..");

@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { preview } from "vite";
 import { build } from "vitepress";
-import { repositoryUrl } from "../release/published-page.mjs";
+import { repositoryUrl } from "../release/published-page.ts";
 import { stagePages } from "./pages.mjs";
 
 const site = fileURLToPath(new URL(".", import.meta.url));

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
-import { publishedPage } from "../release/published-page.mjs";
+import { publishedPage } from "../release/published-page.ts";
 import { contentsOf, root } from "./contents.mjs";
 
 const STAGED = join(root, "tools/site/staged");

@@ -48,8 +48,8 @@ const STEPS = [
   ["package", "the package is well formed", "tools/test/package.mjs"],
 ];
 
-const RELEASES = ["releases", "the earlier releases build", "tools/test/releases.mjs"];
-const RELEASES_LIMIT = { limitMs: 1_200_000 };
+const RELEASES = ["releases", "the latest release builds", "tools/test/releases.mjs"];
+const RELEASES_LIMIT = { limitMs: 600_000 };
 
 /** The steps of a group run in order. A step that is not listed here runs in the group `other`. */
 const GROUPS = { server: "server", build: "build", lint: "style", format: "style" };

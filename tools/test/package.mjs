@@ -10,8 +10,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
-import { packedOf } from "../release/npm-pack.mjs";
-import { publishedPage } from "../release/published-page.mjs";
+import { packedOf } from "../release/npm-pack.ts";
+import { publishedPage } from "../release/published-page.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 

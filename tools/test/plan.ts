@@ -83,7 +83,7 @@ export function planOf(root: string, args: readonly string[]): Plan {
     "build",
     ...(isLong ? ["native"] : []),
     ...(isChecked ? CHECKS : []),
-    // A shard or a folder needs only some releases, which its files build.
+    // A shard or a folder may not need the release, which its files otherwise build.
     ...(isChecked && count === 1 ? ["releases"] : []),
     "vitest",
   ];

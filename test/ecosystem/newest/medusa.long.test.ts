@@ -3,7 +3,7 @@
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { packedOf } from "../../../tools/release/npm-pack.mjs";
+import { packedOf } from "../../../tools/release/npm-pack.ts";
 import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { ConsumerProject } from "../../project/package/consumer-project.ts";
 import { readText, root } from "../../project/tidy/repository.ts";

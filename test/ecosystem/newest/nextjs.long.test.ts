@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
 import { Queue } from "../../../src/index.ts";
-import { packedOf } from "../../../tools/release/npm-pack.mjs";
+import { packedOf } from "../../../tools/release/npm-pack.ts";
 import { ConsumerProject } from "../../project/package/consumer-project.ts";
 import { readText, root } from "../../project/tidy/repository.ts";
 import { freePort } from "../../support/server/start-server.ts";

@@ -3,7 +3,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
-import { packedOf } from "../../../tools/release/npm-pack.mjs";
+import { packedOf } from "../../../tools/release/npm-pack.ts";
 import { ConsumerProject } from "../../project/package/consumer-project.ts";
 import { readText, root } from "../../project/tidy/repository.ts";
 import { useServer } from "../../support/server/use-server.ts";

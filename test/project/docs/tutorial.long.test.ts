@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { packedOf } from "../../../tools/release/npm-pack.mjs";
+import { packedOf } from "../../../tools/release/npm-pack.ts";
 import { freePort } from "../../support/server/start-server.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { basename, join } from "node:path";
 import { json } from "node:stream/consumers";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
-import { packedOf } from "../../../tools/release/npm-pack.mjs";
+import { packedOf } from "../../../tools/release/npm-pack.ts";
 import { startProgram } from "../../ecosystem/web/start-program.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { publishedPage, repositoryUrl } from "../../../tools/release/published-page.mjs";
+import { publishedPage, repositoryUrl } from "../../../tools/release/published-page.ts";
 import { readText } from "../tidy/repository.ts";
 
 const repository = "https://example.test/owner/name";

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { packedOf } from "../../../tools/release/npm-pack.mjs";
+import { packedOf } from "../../../tools/release/npm-pack.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder, uniqueFolder } from "../../support/temp-folder.ts";
 import { readJson, readText, root } from "../tidy/repository.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { checkVersions } from "../../../tools/release/versions.mjs";
+import { checkVersions } from "../../../tools/release/versions.ts";
 import { readJson, readText, root } from "../tidy/repository.ts";
 
 const read = (path: string) => (existsSync(join(root, path)) ? readText(path) : "");

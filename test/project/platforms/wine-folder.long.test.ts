@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { buildRelease } from "../../../tools/release/build-release.mjs";
+import { buildRelease } from "../../../tools/release/build-release.ts";
 import { diskValue, FailingDisk, hasSpare } from "../../support/failing-disk.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { tempFolder } from "../../support/temp-folder.ts";

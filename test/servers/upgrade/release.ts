@@ -11,12 +11,13 @@ import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import type * as Api from "../../../src/index.ts";
 import type * as Codec from "../../../src/integrations/codec/index.ts";
+import type * as Http from "../../../src/integrations/http/index.ts";
 import type * as Testing from "../../../src/integrations/testing/index.ts";
-import { buildRelease, COMMITS } from "../../../tools/release/build-release.mjs";
+import { buildRelease, COMMITS, type Release } from "../../../tools/release/build-release.ts";
 import { MODULE_PATH, TARGET_FOLDER } from "../../../tools/rust/module-path.ts";
 import { root } from "../../project/tidy/repository.ts";
 
-export type Release = keyof typeof COMMITS;
+export type { Release };
 
 export const RELEASES = Object.keys(COMMITS) as Release[];
 
@@ -40,6 +41,7 @@ export interface Build {
   readonly load: NodeJS.Require;
   readonly api: typeof Api;
   readonly codec: typeof Codec;
+  readonly http: typeof Http;
   readonly testing: typeof Testing;
 }
 
@@ -78,6 +80,7 @@ function buildIn(folder: string): Build {
     load,
     api: load("echomq") as typeof Api,
     codec: load("echomq/codec") as typeof Codec,
+    http: load("echomq/http") as typeof Http,
     testing: load("echomq/testing") as typeof Testing,
   };
 }

@@ -12,12 +12,15 @@ const PLACES = {
   "CHANGELOG.md": /^## (\S+)/m,
 };
 
-/**
- * @param {(path: string) => string} read Returns a file of the repository, or `""` if it is missing.
- * @returns {{ version: string, isDated: boolean, problems: string[] }}
- */
-export function checkVersions(read) {
-  const { version } = JSON.parse(read("package.json"));
+interface Verdict {
+  readonly version: string;
+  readonly isDated: boolean;
+  readonly problems: string[];
+}
+
+/** @param read returns a file of the repository, or `""` if it is missing. */
+export function checkVersions(read: (path: string) => string): Verdict {
+  const { version } = JSON.parse(read("package.json")) as { version: string };
   const problems = Object.entries(PLACES).flatMap(([path, pattern]) => {
     const found = pattern.exec(read(path))?.[1] ?? "no version";
     return found === version ? [] : [`${path} has ${found}, but package.json has ${version}`];

@@ -23,11 +23,13 @@ export const COMMITS = {
   "0.13.0": "c27a1074eb7a33298d1ae0eea530b1708e2a1322",
 };
 
+export type Release = keyof typeof COMMITS;
+
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const run = promisify(execFile);
 
 /** Builds the release with its own locked dependencies, unless it is cached, and returns its folder. */
-export async function buildRelease(release) {
+export async function buildRelease(release: Release): Promise<string> {
   const commit = COMMITS[release];
   const cache = join(root, `node_modules/.cache/echomq/release-${release}`);
   if (existsSync(cache)) return cache;
@@ -36,13 +38,15 @@ export async function buildRelease(release) {
   const cwd = mkdtempSync(join(tmpdir(), "echomq-release-"));
   const staged = join(dirname(cache), basename(cwd));
   try {
-    await run("git", ["archive", "--output", join(cwd, "source.tar"), commit], { cwd: root }).catch((cause) => {
-      throw new Error(`Cannot read commit ${commit}. In a shallow clone, run git fetch --unshallow.`, { cause });
-    });
+    await run("git", ["archive", "--output", join(cwd, "source.tar"), commit], { cwd: root }).catch(
+      (cause: unknown) => {
+        throw new Error(`Cannot read commit ${commit}. In a shallow clone, run git fetch --unshallow.`, { cause });
+      },
+    );
     await run("tar", ["-xf", "source.tar"], { cwd });
     await installLocked(cwd);
     // The release's types were checked when it was made.
-    const { scripts } = JSON.parse(readFileSync(join(cwd, "package.json"), "utf8"));
+    const { scripts } = JSON.parse(readFileSync(join(cwd, "package.json"), "utf8")) as { scripts: { build: string } };
     await run("npm", ["exec", "--call", scripts.build.replace("tsc -b", "tsc -b --noCheck")], { cwd });
     await run("mv", [cwd, staged]);
     renameSync(staged, cache);
@@ -59,7 +63,7 @@ export async function buildRelease(release) {
  * A release locks nearly the same packages as this checkout, and copying them is much faster than unpacking them again.
  * npm then replaces those that differ from the release's lock file.
  */
-async function installLocked(cwd) {
+async function installLocked(cwd: string): Promise<void> {
   const [source, target] = [join(root, "node_modules"), join(cwd, "node_modules")];
   const names = readdirSync(source).filter((name) => name === ".bin" || !name.startsWith("."));
   mkdirSync(target);
