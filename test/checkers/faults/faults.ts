@@ -12,7 +12,6 @@ const DECIDE_RETRY = "features/recovery/decide-retry.ts";
 const RETRY_CHANGES = "features/steps/repair/retry-changes.ts";
 const RETRY_UPDATES = "features/steps/repair/retry-updates.ts";
 const RETRY_LOSSES = "features/recovery/retry/retry-losses.ts";
-const STEP_DRIVER = "features/steps/replay/step-driver.ts";
 const JOB_ENDING = "features/steps/clean-up/job-ending.ts";
 const SEND = "features/steps/messages/send-message.ts";
 
@@ -26,10 +25,18 @@ export const FAULTS = {
   ],
   "a waiting parent does not hold its lane": [["transition/flow/park.ts", "holdLane(s, base, id, lane);", ";"]],
   "a timeout strikes at half its time": [
-    ["features/worker/handler/time-limits.ts", "timeoutAfter(ports.clock, leftMs,", "timeoutAfter(ports.clock, leftMs / 2,"],
+    [
+      "features/worker/handler/time-limits.ts",
+      "timeoutAfter(ports.clock, leftMs,",
+      "timeoutAfter(ports.clock, leftMs / 2,",
+    ],
   ],
   "a requeue uses an attempt": [
-    [SETTLEMENT, "if (control !== undefined) return", 'if (control !== undefined && control.kind === "unrecoverable") return'],
+    [
+      SETTLEMENT,
+      "if (control !== undefined) return",
+      'if (control !== undefined && control.kind === "unrecoverable") return',
+    ],
   ],
   "a start does not end a job's expiry": [
     ["transition/logic/claim/claim-ttl.ts", "if (pass.started !== false) clearDeadlines(s, claim, pass.started);", ""],
@@ -37,7 +44,9 @@ export const FAULTS = {
   "a prefetched job is deleted at its deadline": [
     ["transition/logic/claim/reservation.ts", 'readStopCause(s, row) === "deadline"', "false"],
   ],
-  "a logger gets an error whole": [["core/support/logged-error.ts", "seen.add(thrown);", "if (depth === 0) return thrown;"]],
+  "a logger gets an error whole": [
+    ["core/support/logged-error.ts", "seen.add(thrown);", "if (depth === 0) return thrown;"],
+  ],
   "stalls of the event loop go unnoticed": [["core/support/timer-time.ts", "clock.isExact !== true", "false"]],
   "polling for children is not timed": [
     ["features/worker/calls/children.ts", "isPolling ? reply : this.#untimed(reply)", "this.#untimed(reply)"],
@@ -48,10 +57,22 @@ export const FAULTS = {
   "an add replaces the data of a started workflow": [
     [DEDUPLICATION, 'if (slot.fields[ROW.suspended] === "1") return true;', "return false;"],
   ],
-  "an add is dropped while its job runs": [[DEDUPLICATION, '"latest" ? FOLLOW : SUPPRESS', '"latest" ? SUPPRESS : SUPPRESS']],
-  "recent failures are deleted, and old ones stay": [["transition/logic/retry/dead-trim.ts", "countDeadUntil(s, base, s.now() - DEAD_RECENT_MS)", "Math.max(0, excess - 100)"]],
+  "an add is dropped while its job runs": [
+    [DEDUPLICATION, '"latest" ? FOLLOW : SUPPRESS', '"latest" ? SUPPRESS : SUPPRESS'],
+  ],
+  "recent failures are deleted, and old ones stay": [
+    [
+      "transition/logic/retry/dead-trim.ts",
+      "countDeadUntil(s, base, s.now() - DEAD_RECENT_MS)",
+      "Math.max(0, excess - 100)",
+    ],
+  ],
   "a new time zone restarts a schedule": [
-    ["features/scheduler/schedule-change.ts", "!hasSameLocalTimes(old.rule, recurrence.rule)", "JSON.stringify(old.rule) !== JSON.stringify(recurrence.rule)"],
+    [
+      "features/scheduler/schedule-change.ts",
+      "!hasSameLocalTimes(old.rule, recurrence.rule)",
+      "JSON.stringify(old.rule) !== JSON.stringify(recurrence.rule)",
+    ],
   ],
   "a bulk cancellation halts nothing": [["features/search/halt-matches.ts", "if (id !== undefined ||", "if (true ||"]],
   "a name's rate skips the jobs in lanes": [
@@ -60,53 +81,111 @@ export const FAULTS = {
   "errors are stored unencrypted": [
     ["features/payload/stored-texts.ts", 'this.#writer === undefined || text === ""', "true"],
   ],
-  "HTTP callers get any error's message": [["api/client-error.ts", 'if (name === "UnrecoverableError" ||', "if (true ||"]],
+  "HTTP callers get any error's message": [
+    ["api/client-error.ts", 'if (name === "UnrecoverableError" ||', "if (true ||"],
+  ],
 
   // Full servers.
   "a write that waits in line is timed": [
     ["features/worker/workflow/outgoing-writer.ts", "calls.untimed(attempt, writing)", "writing"],
-["features/steps/methods/outgoing-step.ts", "step?.excuseWhile(writing) ?? writing", "writing"],
+    ["features/steps/methods/outgoing-step.ts", "step?.excuseWhile(writing) ?? writing", "writing"],
   ],
-  "a full server allows no overdraft, and refused work repeats at once": [["features/memory/overdraft.ts", "if (memory?.isHeap === true ||", "if (true ||"],[SETTLEMENT, "rerunDelayMs(claimed.deferred)", "rerunDelayMs(0)"]],
+  "a full server allows no overdraft, and refused work repeats at once": [
+    ["features/memory/overdraft.ts", "if (memory?.isHeap === true ||", "if (true ||"],
+    [SETTLEMENT, "rerunDelayMs(claimed.deferred)", "rerunDelayMs(0)"],
+    ["features/worker/handler/postponed-names.ts", "refusals.count < REFUSALS_MAX", "true"],
+  ],
 
   // Limiters.
   "a line ignores priorities": [[LINES, "2 * scoreOf(s, priority) +", "2 +"]],
   "a lane keeps its turn in a line": [[LINES, "s.scaled(turn, 1) + by", "s.scaled(turn, 1)"]],
   "a queue keeps its turn at a limiter": [["transition/limiter/poffer.ts", "own.turn += TURN_STEP;", ""]],
-  "a job that has had a permit asks like a new one": [["features/limiter/job-permits.ts", 'hasOffer && standing.rank === "new" ? "offered" : standing.rank', 'hasOffer && !this.#runOrder.hasHadPermit ? "offered" : "new"']],
-  "a lane's cap leaves out the jobs in a line": [["transition/store/lanes/away-jobs.ts", '"ZADD", laneAwayKey(base, lane), 1, id', '"ZREM", laneAwayKey(base, lane), id']],
+  "a job that has had a permit asks like a new one": [
+    [
+      "features/limiter/job-permits.ts",
+      'hasOffer && standing.rank === "new" ? "offered" : standing.rank',
+      'hasOffer && !this.#runOrder.hasHadPermit ? "offered" : "new"',
+    ],
+  ],
+  "a lane's cap leaves out the jobs in a line": [
+    [
+      "transition/store/lanes/away-jobs.ts",
+      '"ZADD", laneAwayKey(base, lane), 1, id',
+      '"ZREM", laneAwayKey(base, lane), id',
+    ],
+  ],
   "a refused permit uses an attempt": [
     [SETTLEMENT, 'reason: "permit_refused", delayMs: control.ms, permit: control.permit', 'reason: "failed", error'],
   ],
-  "a line is checked too rarely": [["features/worker/limits/line-keeper.ts", "const { reserved: count, askAgainMs: ms } = offer;", "const [count, ms] = [offer.reserved, 10_000];"],["features/worker/limits/line-keeper.ts", "const CHECK_MS = 1000;", "const CHECK_MS = 10_000;"]],
+  "a line is checked too rarely": [
+    [
+      "features/worker/limits/line-keeper.ts",
+      "const { reserved: count, askAgainMs: ms } = offer;",
+      "const [count, ms] = [offer.reserved, 10_000];",
+    ],
+    ["features/worker/limits/line-keeper.ts", "const CHECK_MS = 1000;", "const CHECK_MS = 10_000;"],
+  ],
   "jobs wait for permits in every slot": [
     ["features/worker/limits/waiting-slots.ts", "if (isFull()) return false;", ""],
-    ["features/limiter/wait-policy.ts", 'rank === "new" && source.settings.hasMaxWait ? source.settings.waitMs : 0', "60_000"],
+    [
+      "features/limiter/wait-policy.ts",
+      'rank === "new" && source.settings.hasMaxWait ? source.settings.waitMs : 0',
+      "60_000",
+    ],
   ],
 
   // Workflows.
-  "a cancellation aborts the signal during a replay": [["features/steps/replay/deliver-outcome.ts", "const { message } = entry;", "const { message } = entry; if (state.cancel.isPending) parts.handler.abortSignal(state.cancel.error);"]],
+  "a cancellation aborts the signal during a replay": [
+    [
+      "features/steps/replay/deliver-outcome.ts",
+      "const { message } = entry;",
+      "const { message } = entry; if (state.cancel.isPending) parts.handler.abortSignal(state.cancel.error);",
+    ],
+  ],
   "a cancellation kills a workflow without a run": [
     ["features/worker/handler/time-limits.ts", "attempt.workflow?.usesSteps === true) this", "false) this"],
   ],
   "a cancelled call does not wait for its child": [
     ["features/steps/execution/waiting-steps.ts", "(hasEnded && !isAnyLeft) || entry.stopBy === undefined", "true"],
   ],
-  "a clean-up stops after its first step": [["features/steps/replay/deliver-outcome.ts", "const { message } = entry;", "const { message } = entry; if (call.hasStarted && state.cancel.order !== undefined) throw state.cancel.error;"]],
+  "a clean-up stops after its first step": [
+    [
+      "features/steps/replay/deliver-outcome.ts",
+      "const { message } = entry;",
+      "const { message } = entry; if (call.hasStarted && state.cancel.order !== undefined) throw state.cancel.error;",
+    ],
+  ],
   "a workflow that catches its cancellation completes": [
     [JOB_ENDING, '"value" in ending && cancel.reason === undefined', '"value" in ending'],
     [SETTLEMENT, "if (workflow?.cancelReason !== undefined)", "if (false)"],
   ],
+  "a bulk retry runs cancelled jobs": [
+    [DECIDE_RETRY, 'if (status === "cancelled" || status === "clean_up_failed")', 'if (status === "clean_up_failed")'],
+    ["transition/logic/revive/retry-finished.ts", 'mode.slice(0, 4) === "bulk" &&', "false &&"],
+    ["transition/logic/revive/retry-finished.ts", 'return mode === "bulk" &&', "return false &&"],
+  ],
   "a bulk retry skips nothing": [[DECIDE_RETRY, "return decideBulk(job);", 'return { action: "continue" };']],
   "a retry keeps the failure": [[RETRY_CHANGES, "(isFailure(entry) && order >= fatalFrom)", "false"]],
-  "a retry renews the key of a failed step": [[RETRY_UPDATES, "if (isUndone(journal, name)) return undefined;", "return undefined;"]],
-  "a retry keeps the steps after its first": [[RETRY_UPDATES, "isStart(entry, name) || entry.after >= first", "isStart(entry, name)"]],
-  "a replay cannot pause": [["features/steps/replay/catch-up.ts", "const PAUSE_MS_MAX = 5000;", "const PAUSE_MS_MAX = 1;"]],
+  "a retry renews the key of a failed step": [
+    [RETRY_UPDATES, "if (isUndone(journal, name)) return undefined;", "return undefined;"],
+  ],
+  "a retry keeps the steps after its first": [
+    [RETRY_UPDATES, "isStart(entry, name) || entry.after >= first", "isStart(entry, name)"],
+  ],
+  "a replay cannot pause": [
+    ["features/steps/replay/catch-up.ts", "const PAUSE_MS_MAX = 5000;", "const PAUSE_MS_MAX = 1;"],
+  ],
   "a closing worker holds back a branch of a race": [
     ["features/steps/execution/open-steps.ts", " && !this.#wouldLoseRace(call)", ""],
   ],
   "a late write is accepted": [["transition/logic/time-limit.ts", "s.now() < s.num(args[PREFIX.time])", "true"]],
-  "a step's function runs twice, with two keys": [["features/steps/execution/running-step.ts", "() => work(context));", "async () => (await work({ ...context, key: `${key}!` }), work(context)));"]],
+  "a step's function runs twice, with two keys": [
+    [
+      "features/steps/execution/running-step.ts",
+      "() => work(context));",
+      "async () => (await work({ ...context, key: key + '!' }), work(context)));",
+    ],
+  ],
   "retryFlow runs a child that its parent has given up": [
     ["features/recovery/retry/flow-ancestors.ts", "givenUp.add(child);\n      if", ";\n      if"],
     [DECIDE_RETRY, 'marks.state === "dead" && isOver(journal)', "false"],
@@ -117,13 +196,24 @@ export const FAULTS = {
   "a rerun undoes the steps that it has kept": [
     ["features/steps/journal/kept-steps.ts", "upTo === 0 ? NONE_KEPT", "true ? NONE_KEPT"],
   ],
-  "a message's key is forgotten at once": [[SEND, '{ ifDead: "keep", keyTtl: "3d" };', '{ ifDead: "keep", keyTtl: "1s" };']],
+  "a message's key is forgotten at once": [
+    [SEND, '{ ifDead: "keep", keyTtl: "3d" };', '{ ifDead: "keep", keyTtl: "1s" };'],
+  ],
   "a dead job discards a message": [[SEND, '= { ifDead: "keep",', '= { ifDead: "discard",']],
-  "no completed workflow is kept": [["features/worker/worker-options.ts", "workflowHistory = HISTORY_DEFAULT", "workflowHistory = false"]],
-  "a dropped step goes unnoticed": [["features/steps/replay/dropped-step.ts", "if (dropped === undefined) return", "return"]],
-  "a filter ignores a missing value": [["features/search/missing-values.ts", "if (name === undefined) return;", "return;"]],
+  "no completed workflow is kept": [
+    ["features/worker/worker-options.ts", "workflowHistory = HISTORY_DEFAULT", "workflowHistory = false"],
+  ],
+  "a dropped step goes unnoticed": [
+    ["features/steps/replay/dropped-step.ts", "if (dropped === undefined) return", "return"],
+  ],
+  "a filter ignores a missing value": [
+    ["features/search/missing-values.ts", "if (name === undefined) return;", "return;"],
+  ],
   "a retry goes on after a refund in a catch block": [[RETRY_LOSSES, "each.keepsReversed && !force", "false"]],
-  "a retry discards messages": [[RETRY_LOSSES, "holdsMessages(each) && !isDecided", "false"], ["features/recovery/retry/operator-retry.ts", '=== "redeliver" && holdsMessages(effects)', '=== "never"']],
+  "a retry discards messages": [
+    [RETRY_LOSSES, "holdsMessages(each) && !isDecided", "false"],
+    ["features/recovery/retry/operator-retry.ts", '=== "redeliver" && holdsMessages(effects)', '=== "never"'],
+  ],
   "a removal takes a job that owes an undo": [["transition/job/remove.ts", "mode === KEEP_UNDOS &&", "false &&"]],
 } as const satisfies Record<string, readonly Edit[]>;
 

@@ -27,7 +27,7 @@ export function sourcesWith(fault: Fault): Map<string, string> {
   return sources;
 }
 
-/** Only `api`, `codec` and `testing` have the fault, so it does not reach a server, a sandbox or the CLI. */
+/** The fault is not in what `load` returns, and does not reach a server, a sandbox or the CLI. */
 export async function plantedBuild(fault: Fault): Promise<Build> {
   const query = `?fault=${Object.keys(FAULTS).indexOf(fault)}`;
   const urlOf = (path: string) => DIST + path.replace(/\.ts$/, ".js") + query;
@@ -35,7 +35,8 @@ export async function plantedBuild(fault: Fault): Promise<Build> {
   // The hooks stay, because the package loads some modules on demand.
   registerHooks({
     resolve(specifier, context, next) {
-      if (context.parentURL?.endsWith(query) !== true || !/^\..*\.[jt]s$/.test(specifier)) return next(specifier, context);
+      if (context.parentURL?.endsWith(query) !== true || !/^\..*\.[jt]s$/.test(specifier))
+        return next(specifier, context);
       const url = new URL(specifier.replace(/\.ts$/, ".js") + query, context.parentURL).href;
       return { url, format: "module", shortCircuit: true };
     },
@@ -50,6 +51,7 @@ export async function plantedBuild(fault: Fault): Promise<Build> {
     ...currentBuild(),
     api: await load<Build["api"]>("index.ts"),
     codec: await load<Build["codec"]>("integrations/codec/index.ts"),
+    http: await load<Build["http"]>("integrations/http/index.ts"),
     testing: await load<Build["testing"]>("integrations/testing/index.ts"),
   };
 }

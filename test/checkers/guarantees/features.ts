@@ -140,8 +140,7 @@ const JOB_OPTIONS: Record<string, Feature> = {
     removeOnFail: t.oneOf<unknown>(true, 1, { age: `${t.ms(5, 30)}ms` }),
   })),
   "keep result": option("JobOptions.keepResult", ({ ms }) => ({ keepResult: ms(10, 50) })),
-  tags: option("JobOptions.tags", ({ oneOf }) => ({ tags: oneOf(["red"], ["blue"], ["red", "blue"]) }), {
-  }),
+  tags: option("JobOptions.tags", ({ oneOf }) => ({ tags: oneOf(["red"], ["blue"], ["red", "blue"]) }), {}),
   "job ID": option("JobOptions.jobId", ({ int }) => ({ jobId: `custom-${int(1, 2)}` }), { roles: ["single", "leaf"] }),
   "replace finished": option("JobOptions.replaceFinished", () => ({ jobId: "custom-1", replaceFinished: true }), {
     roles: ["single"],

@@ -32,7 +32,12 @@ it("shrinks a fault to a few steps", async () => {
 
 it("finds the harm that freezes do to a lone worker which does not notice them", async () => {
   const target = freezingTarget(await plantedBuild("stalls of the event loop go unnoticed"));
-  const rules = ["freezesCauseNoTimeout", "freezesHideNoResult", "loneWorkersKeepTheirJobs", "loneWorkersRepeatNothing"];
+  const rules = [
+    "freezesCauseNoTimeout",
+    "freezesHideNoResult",
+    "loneWorkersKeepTheirJobs",
+    "loneWorkersRepeatNothing",
+  ];
   const programs = Iterator.from(fixedSeeds(500)).map((seed) => freezingProgram(target, seed, { isAlone: true }));
   expect([...(await findFaults(programs, target, rules)).keys()]).toEqual(expect.arrayContaining(rules));
 });

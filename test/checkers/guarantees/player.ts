@@ -26,7 +26,7 @@ const OWNED_KEY =
   /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held|inherited|exempt|cap)$|(?:ttl|deadlines|awaiting|expiry|ring|flow:outbox)$)/;
 
 export async function play(program: Program, target: Target): Promise<History> {
-  const { session, fleet, fromSandboxes } = await playOn(target, program, async (stage: Stage<Report>) => {
+  const { session, fromSandboxes } = await playOn(target, program, async (stage: Stage<Report>) => {
     const session = new Session(program, stage);
     const played = { session, fleet: new WorkerFleet(session), fromSandboxes: [] as Event[] };
     try {

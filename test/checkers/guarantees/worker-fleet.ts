@@ -73,17 +73,14 @@ export class WorkerFleet {
     const otherLane = program.movesJobs ? "moved" : undefined;
     const queue = (isDefined ? this.#session.definitionOf(step.queue, limits, otherLane) : name) as string;
     // The rules expect no history.
-    const all =
-      isDefined || !step.isBatch
-        ? { workflowHistory: false as const, ...options }
-        : options;
+    const all = isDefined || !step.isBatch ? { workflowHistory: false as const, ...options } : options;
     const worker = (
       step.isBatch ? new api.BatchWorker(queue, handler, all) : new api.Worker(queue, handler, all)
     ) as Api.Worker;
     this.#members.set(step.worker, { step, worker, process, isGone: false });
     const report = (report: Report) => process.isCrashed || this.#session.report(report);
     worker.on("completed", ({ id }) => report({ type: "completed", worker: step.worker, id }));
-      worker.on("dead", ({ id }, { reason }) => report({ type: "dead", worker: step.worker, id, reason }));
+    worker.on("dead", ({ id }, { reason }) => report({ type: "dead", worker: step.worker, id, reason }));
     worker.on("failed", (_job, error) => {
       if ((error as { code?: string }).code === "folder_damaged") this.damagedAttempts++;
     });

@@ -212,8 +212,7 @@ class Generator {
     const hasParent = chance(0.15);
     const hasOneQueue = !this.#actions.includes("drain") && chance(0.4);
     const rounds: Round[] = [{ actions: this.#timeline(5) }, ...times(1, 3, () => this.#laterRound(hasParent))];
-    if (this.#seed % 3 === 0)
-      rounds[1] = { ...rounds[1]!, whileDead: { name: "a", ifDead: "keep" } };
+    if (this.#seed % 3 === 0) rounds[1] = { ...rounds[1]!, whileDead: { name: "a", ifDead: "keep" } };
     if (this.#editRate > 0 && this.#deployCount === 0)
       rounds[0] = { actions: rounds[0]!.actions.toSpliced(int(0, 2), 0, { afterMs: ms(0, 12), ...this.#deploy() }) };
     if (load === "open calls") code.push(this.#besideOpenCalls(code.splice(0)));
@@ -373,9 +372,7 @@ class Generator {
         // After a cancellation, only a block in a shield runs.
         const cleanUp = (): Code => {
           const block = this.#block({ ...scope, isCleanUp: true });
-          return chance()
-            ? [{ kind: "shield", name: this.#name("shield"), body: block }]
-            : block;
+          return chance() ? [{ kind: "shield", name: this.#name("shield"), body: block }] : block;
         };
         const ends = oneOf({}, {}, { ends: "swallow" }, { ends: "own error" });
         const body = [

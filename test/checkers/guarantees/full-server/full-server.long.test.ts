@@ -2,8 +2,8 @@
 
 import { expect, it } from "vitest";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
-import { plantedBuild } from "../../faults/plant.ts";
 import { rounds } from "../../../support/random/rounds.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
 import { memoryTarget } from "../../runner/target.ts";
 import { checkAll, randomPrograms } from "../checker.ts";
@@ -36,13 +36,18 @@ it.for(["step.add", "step.send", "step.add in an undo"] as const)(
   async (shape) => {
     const backlogs = [{ shape, jobs: 10, workMs: 0, hasLanes: false, isLimited: false }];
     const program = { ...generateProgram(7), backlogs };
-    const { violations } = await check(program, memoryTarget(await plantedBuild("a write that waits in line is timed")));
+    const { violations } = await check(
+      program,
+      memoryTarget(await plantedBuild("a write that waits in line is timed")),
+    );
     expect(violations.map(({ text }) => text).join("\n")).toMatch("timed out");
   },
 );
 
 it("the checker finds a server that stands still and repeats work", PATIENT, async () => {
-  const target = memoryTarget(await plantedBuild("a full server allows no overdraft, and refused work repeats at once"));
+  const target = memoryTarget(
+    await plantedBuild("a full server allows no overdraft, and refused work repeats at once"),
+  );
   const backlog = { jobs: 10, workMs: 0, hasLanes: false, isLimited: false };
   const backlogs = (["step.add", "queue.add"] as const).map((shape) => ({ ...backlog, shape }));
   const program = {

@@ -2,9 +2,9 @@
 
 import { describe, expect, it } from "vitest";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
-import { plantedBuild } from "../../faults/plant.ts";
 import { whyNoNative } from "../../../support/server/native-module.ts";
 import { withReason } from "../../../support/skip-reason.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
 import { type ServerKind, serverTarget } from "../../runner/server-target.ts";
 import { memoryTarget } from "../../runner/target.ts";

@@ -2,8 +2,8 @@
 
 import { expect, it } from "vitest";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
-import { plantedBuild } from "../../faults/plant.ts";
 import { rounds } from "../../../support/random/rounds.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
 import { checkProgram, checkSeeds } from "./checker.ts";
 import { type Episode, HOUR_MS } from "./program.ts";
@@ -15,7 +15,10 @@ it("random outages keep the rules of default retention", async () => {
 it("the checker finds that recent failures are deleted, and old ones stay", async () => {
   const episode: Episode = { deaths: ["error"], outageJobs: 10_500, quietMs: HOUR_MS, isWorkedOn: true };
   const episodes = [episode, { ...episode, quietMs: 200 * HOUR_MS }];
-  const { violations } = await checkProgram({ seed: 0, episodes }, await plantedBuild("recent failures are deleted, and old ones stay"));
+  const { violations } = await checkProgram(
+    { seed: 0, episodes },
+    await plantedBuild("recent failures are deleted, and old ones stay"),
+  );
   const report = violations.map(({ text }) => text).join("\n");
   expect(report).toMatch("gone too early");
   expect(report).toMatch("too many failures stay");

@@ -4,7 +4,8 @@ import { expect, it } from "vitest";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
 import { plantedBuild } from "../../faults/plant.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
-import { checkSeeds } from "./checker.ts";
+import { checkAll, checkSeeds } from "./checker.ts";
+import { programFor } from "./program.ts";
 
 it("on the embedded engine", async () => {
   expect((await checkSeeds(randomSeeds(120), currentBuild())).map(String).sort()).toEqual([
@@ -18,6 +19,10 @@ it("on the embedded engine", async () => {
 });
 
 it("the checker finds repeated or skipped runs", async () => {
-  const checked = checkSeeds(randomSeeds(2000), await plantedBuild("a new time zone restarts a schedule"));
+  // With a limit, the checker would first find that the limit is not kept.
+  const programs = randomSeeds(2000)
+    .map(programFor)
+    .filter((program) => !JSON.stringify(program).includes('"limit"'));
+  const checked = checkAll(programs, await plantedBuild("a new time zone restarts a schedule"));
   await expect(checked).rejects.toThrow("A run is repeated or skipped");
 });

@@ -3,7 +3,6 @@
 import { inspect } from "node:util";
 import type * as Api from "../../../../src/index.ts";
 import type * as Codecs from "../../../../src/integrations/codec/index.ts";
-import type * as Http from "../../../../src/integrations/http/index.ts";
 import { SILENT } from "../../../support/silent-logger.ts";
 import { playOn, type Stage } from "../../runner/stage.ts";
 import type { Target } from "../../runner/target.ts";
@@ -119,14 +118,15 @@ function codecOf({ json, withEncryption }: typeof Codecs, isEncrypted: boolean):
 }
 
 async function run(program: Program, stage: Stage, isEncrypted: boolean): Promise<Ledger> {
-  const { api, load } = stage.target.build;
+  const { build } = stage.target;
+  const { api } = build;
   const ledger: Ledger = { sent: [], seen: [], replies: [] };
-  const codec = codecOf(load("echomq/codec") as typeof Codecs, isEncrypted);
+  const codec = codecOf(build.codec, isEncrypted);
   const options = { connection: recording(stage.engine, ledger), logger: SILENT, codec };
   const queue = stage.closing(new api.Queue(`${stage.prefix}vault`, options));
   const handler = handlerOf(api, queue.name, ledger);
   stage.closing(new api.Worker(queue.name, handler, { ...options, concurrency: 10, removeOnComplete: false }));
-  const http = (load("echomq/http") as typeof Http).createHttpApi({ queues: [queue], token: TOKEN });
+  const http = build.http.createHttpApi({ queues: [queue], token: TOKEN });
   const observe = async (id: string) => {
     await stage.sleep(50_000);
     const headers = { authorization: `Bearer ${TOKEN}` };

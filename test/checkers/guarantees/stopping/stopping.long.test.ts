@@ -9,7 +9,12 @@ import { nameRates } from "./name-rates.ts";
 
 const CHECKS = [
   { name: "halts", checker: halts, fault: "a bulk cancellation halts nothing", report: "A halted job started" },
-  { name: "rates of names", checker: nameRates, fault: "a name's rate skips the jobs in lanes", report: "The rate was exceeded" },
+  {
+    name: "rates of names",
+    checker: nameRates,
+    fault: "a name's rate skips the jobs in lanes",
+    report: "The rate was exceeded",
+  },
 ] as const;
 
 it.each(CHECKS)("$name hold on the embedded engine", async ({ checker }) => {

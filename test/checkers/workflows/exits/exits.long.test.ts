@@ -2,12 +2,12 @@
 
 import { expect, it } from "vitest";
 import { currentBuild, LATEST_RELEASE, releasedBuild } from "../../../servers/upgrade/release.ts";
-import { plantedBuild } from "../../faults/plant.ts";
 import { rounds } from "../../../support/random/rounds.ts";
 import { whyNoNative } from "../../../support/server/native-module.ts";
 import { withReason } from "../../../support/skip-reason.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { runnerOf } from "../../runner/runner.ts";
-import { randomSeeds } from "../../runner/seeds.ts";
+import { fixedSeeds, randomSeeds } from "../../runner/seeds.ts";
 import { connectedEngine, serverTarget } from "../../runner/server-target.ts";
 import { memoryTarget } from "../../runner/target.ts";
 import { generateProgram, type Program, smallerPrograms } from "./generator.ts";
@@ -20,7 +20,7 @@ const SITUATIONS = [
   ["retry flow: ok", "retry flow: invalid_option", "retry child's flow: ok", "retry child's flow: invalid_option"],
 ].flat();
 
-const { check, checkSeeds } = runnerOf<Program, Outcome, Site>({
+const { check, checkSeeds, findFaults, programsOf } = runnerOf<Program, Outcome, Site>({
   generate: generateProgram,
   play,
   judge: violationsOf,
@@ -53,12 +53,16 @@ it("with a worker of the latest release, alone and beside a current one", async 
   await checkAll(rounds(24), { ...site, workers: [old, { build: site.build }] });
 });
 
-it.for([
-  ["retryFlow runs a child that its parent has given up", "deliveriesArePaid"],
-  ["a step's function runs twice, with two keys", "nothingHappensTwice"],
-] as const)("finds that %s", async ([fault, rule]) => {
+it("finds that retryFlow runs a child that its parent has given up", async () => {
+  const site = memoryTarget(await plantedBuild("retryFlow runs a child that its parent has given up"));
   const deeds = [[{ deed: "repair", afterMs: 0 }], [{ deed: "retry child's flow", afterMs: 0 }]] as const;
   const program = { seed: 1, ship: "job", refundFails: false, rounds: deeds, latencyMs: 0 } as const;
-  const { violations } = await check({ ...program, ifExhausted: "block" }, memoryTarget(await plantedBuild(fault)));
-  expect(violations.map((violation) => violation.rule)).toContain(rule);
+  const { violations } = await check({ ...program, ifExhausted: "block" }, site);
+  expect(violations.map(({ rule }) => rule)).toContain("deliveriesArePaid");
+});
+
+it("finds that a step's function runs twice", async () => {
+  const site = memoryTarget(await plantedBuild("a step's function runs twice, with two keys"));
+  const found = await findFaults(programsOf(fixedSeeds(100), site), site, ["nothingHappensTwice"]);
+  expect([...found.keys()]).toContain("nothingHappensTwice");
 });

@@ -2,8 +2,8 @@
 
 import { expect, it } from "vitest";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
-import { plantedBuild } from "../../faults/plant.ts";
 import { rounds } from "../../../support/random/rounds.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { fixedSeeds, randomSeeds } from "../../runner/seeds.ts";
 import { serverTarget } from "../../runner/server-target.ts";
 import { memoryTarget } from "../../runner/target.ts";
@@ -44,7 +44,7 @@ it("with Lua scripts", { timeout: 7_200_000 }, async () => {
 
 it.for([
   ["a step's function runs twice, with two keys", ["nobodyPaysTwice", "nothingIsDeliveredTwice"]],
-  ["a bulk retry skips nothing", ["cancelledOrdersAreNotCharged"]],
+  ["a bulk retry runs cancelled jobs", ["cancelledOrdersAreNotCharged"]],
   ["a retry discards messages", ["approvalsCount"]],
 ] as const)("the checker finds that %s", async ([fault, rules]) => {
   const target = memoryTarget(await plantedBuild(fault));
