@@ -29,8 +29,8 @@ export const TRIES_LINE_BYTES = 56;
 /**
  * The only reader of a stored text: returns the cause for which EchoMQ writes that text, or an empty string.
  *
- * It serves jobs without a valid field, and the records that 0.12.0 passes on as text alone: a child's report to its
- * parent, a kept outcome, and the journal's `dying`.
+ * It serves jobs without a valid field, and the records that every release passes on as text alone: a child's report to
+ * its parent, a kept outcome, and the journal's `dying`.
  *
  * @cold
  */
