@@ -3778,7 +3778,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
     ],
     moreKeys: [],
@@ -3798,7 +3797,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
     ],
     moreKeys: [],
@@ -3817,7 +3815,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
       { name: "lanes", type: "permits:lanes" },
     ],
@@ -3841,7 +3838,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
     ],
     moreKeys: [],
@@ -3857,7 +3853,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     keys: [
       { name: "permits", type: "permits" },
       { name: "waiting", type: "permits:waiting" },
-      { name: "deferred", type: "permits:deferred" },
       { name: "usage", type: "permits:usage" },
       { name: "lanes", type: "permits:lanes" },
     ],

@@ -34,7 +34,8 @@ export class ResidentVitest {
   async run(request) {
     if (this.#ended === undefined) {
       this.#ended = this.#vitest.runTestSpecifications(this.#specifications.slice(0, 1));
-      await this.#nextMessage();
+      const started = await Promise.race([this.#nextMessage(), this.#ended]);
+      if (started !== "ready") throw new Error("The worker did not start", { cause: started.unhandledErrors[0] });
     }
     // The worker cannot interrupt an endless loop in code that has no mutants.
     const start = process.cpuUsage();
@@ -70,19 +71,4 @@ export class ResidentVitest {
       this.#channel.onmessage = ({ data }) => resolve(data);
     });
   }
-}
-
-export function hasPassed({ hangs, loops, failure }) {
-  return !hangs && !loops && failure === undefined;
-}
-
-/** Groups the tests of one file that take a similar time, in the order of each group's first test. */
-export function batchesOf(tests) {
-  const batches = new Map();
-  for (const { id, fileName, timeSpentMs } of tests) {
-    const key = `${fileName} ${Math.floor(Math.log10(timeSpentMs / 3 + 1))}`;
-    const { testIds = [], timeoutMs = 1000 } = batches.get(key) ?? {};
-    batches.set(key, { file: fileName, testIds: [...testIds, id], timeoutMs: timeoutMs + 3 * timeSpentMs });
-  }
-  return [...batches.values()];
 }

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"155f049e5a304181"
+REVISION = b"43d451379ccaf18a"

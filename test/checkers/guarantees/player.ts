@@ -4,7 +4,7 @@
  */
 
 import { playOn, type Stage } from "../runner/stage.ts";
-import { isAtLeast, type Target } from "../runner/target.ts";
+import type { Target } from "../runner/target.ts";
 import { Caller } from "./caller.ts";
 import { damagedSighting, onlyIfDamaged, untilDamaged } from "./folder/damaged-jobs.ts";
 import type { JobData } from "./handler.ts";
@@ -26,7 +26,7 @@ const OWNED_KEY =
   /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held|inherited|exempt|cap)$|(?:ttl|deadlines|awaiting|expiry|ring|flow:outbox)$)/;
 
 export async function play(program: Program, target: Target): Promise<History> {
-  const { session, fleet, fromSandboxes } = await playOn(target, program, async (stage: Stage<Report>) => {
+  const { session, fromSandboxes } = await playOn(target, program, async (stage: Stage<Report>) => {
     const session = new Session(program, stage);
     const played = { session, fleet: new WorkerFleet(session), fromSandboxes: [] as Event[] };
     try {
@@ -42,8 +42,6 @@ export async function play(program: Program, target: Target): Promise<History> {
     events,
     isVirtual: session.hasExactTiming,
     isDisrupted: session.isDisrupted,
-    reportsDeaths: fleet.reportsDeaths,
-    publishesSteps: isAtLeast(target, "0.12.0"),
   };
 }
 
@@ -83,7 +81,7 @@ class Player {
     const isIdle = (await this.#untilIdle()) || ((await this.#retryInterruptedSpawns()) && (await this.#untilIdle()));
     // Callers poll for a result at least every 10 s.
     if (isIdle) await this.#within(12_000, Promise.all(waits));
-    if (isIdle && this.#fleet.reportsDeaths) await this.#patiently(() => this.#untilSwept());
+    if (isIdle) await this.#patiently(() => this.#untilSwept());
     this.#session.report({ type: "final", jobs: await this.#patiently(() => this.#finalJobs()) });
     if (isIdle) await this.#patiently(() => this.#watchOutput());
     if (isIdle) await this.#patiently(() => this.#fleet.reportRates());
@@ -118,7 +116,7 @@ class Player {
       this.#fleet.replaceMissing();
       if ((await this.#looksIdle()) && (await this.#looksIdle()) && progress() === seen) return true;
       if (++polls !== PROMOTE_AFTER_POLLS) continue;
-      if (isAtLeast(target, "0.13.0")) await this.#freeBlockedWorkflows();
+      await this.#freeBlockedWorkflows();
       for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{}] });
     }
     return false;
@@ -231,19 +229,19 @@ class Player {
     }
   }
 
-  /** Output that the end of its job has missed keeps an expiry of a year. */
+  /** Output that the end of its job has missed has no expiry, or the century of a retry. */
   async #outlastsKeepOutput(key: string): Promise<boolean> {
     if (!/:job:\w+:(?:output|watch)$/.test(key)) return false;
-    return Number(await this.#session.stage.engine.command(["PTTL", key])) > KEEP_OUTPUT_MS_MAX;
+    const ms = Number(await this.#session.stage.engine.command(["PTTL", key]));
+    return ms === -1 || ms > KEEP_OUTPUT_MS_MAX;
   }
 
   async #leftovers(): Promise<string[]> {
     const { program, observers, stage, target } = this.#session;
     for (const step of program.setup) await undoSetting(step, this.#session);
-    const force = isAtLeast(target, "0.13.0") && { force: true };
     for (const queue of this.#queues) {
       for (const state of ["dead", "completed"] as const)
-        await observers[queue].clean({ state, olderThan: 0, ...force });
+        await observers[queue].clean({ state, olderThan: 0, force: true });
     }
     let names: string[] = [];
     // Workers deliver the last outcomes, and delete what has expired, within a few heartbeats. A lane that had only

@@ -1,7 +1,8 @@
 /** A change of schedule neither repeats nor skips a run. */
 
 import { expect, it } from "vitest";
-import { currentBuild, releasedBuild } from "../../../servers/upgrade/release.ts";
+import { currentBuild } from "../../../servers/upgrade/release.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { randomSeeds } from "../../runner/seeds.ts";
 import { checkAll, checkSeeds } from "./checker.ts";
 import { programFor } from "./program.ts";
@@ -17,8 +18,11 @@ it("on the embedded engine", async () => {
   ]);
 });
 
-it("the checker finds that 0.12.0 repeats or skips runs", async () => {
-  const isOldKind = (program: object) => !/"interval"|"limit"/.test(JSON.stringify(program));
-  const checked = checkAll(randomSeeds(2000).map(programFor).filter(isOldKind), await releasedBuild("0.12.0"));
+it("the checker finds repeated or skipped runs", async () => {
+  // With a limit, the checker would first find that the limit is not kept.
+  const programs = randomSeeds(2000)
+    .map(programFor)
+    .filter((program) => !JSON.stringify(program).includes('"limit"'));
+  const checked = checkAll(programs, await plantedBuild("a new time zone restarts a schedule"));
   await expect(checked).rejects.toThrow("A run is repeated or skipped");
 });

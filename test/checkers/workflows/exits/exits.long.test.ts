@@ -5,8 +5,9 @@ import { currentBuild, LATEST_RELEASE, releasedBuild } from "../../../servers/up
 import { rounds } from "../../../support/random/rounds.ts";
 import { whyNoNative } from "../../../support/server/native-module.ts";
 import { withReason } from "../../../support/skip-reason.ts";
+import { plantedBuild } from "../../faults/plant.ts";
 import { runnerOf } from "../../runner/runner.ts";
-import { randomSeeds } from "../../runner/seeds.ts";
+import { fixedSeeds, randomSeeds } from "../../runner/seeds.ts";
 import { connectedEngine, serverTarget } from "../../runner/server-target.ts";
 import { memoryTarget } from "../../runner/target.ts";
 import { generateProgram, type Program, smallerPrograms } from "./generator.ts";
@@ -19,7 +20,7 @@ const SITUATIONS = [
   ["retry flow: ok", "retry flow: invalid_option", "retry child's flow: ok", "retry child's flow: invalid_option"],
 ].flat();
 
-const { check, checkSeeds } = runnerOf<Program, Outcome, Site>({
+const { check, checkSeeds, findFaults, programsOf } = runnerOf<Program, Outcome, Site>({
   generate: generateProgram,
   play,
   judge: violationsOf,
@@ -52,12 +53,16 @@ it("with a worker of the latest release, alone and beside a current one", async 
   await checkAll(rounds(24), { ...site, workers: [old, { build: site.build }] });
 });
 
-it("finds the harm that retryFlow did in 0.8.0", async () => {
-  const site = memoryTarget(await releasedBuild("0.8.0"));
+it("finds that retryFlow runs a child that its parent has given up", async () => {
+  const site = memoryTarget(await plantedBuild("retryFlow runs a child that its parent has given up"));
   const deeds = [[{ deed: "repair", afterMs: 0 }], [{ deed: "retry child's flow", afterMs: 0 }]] as const;
   const program = { seed: 1, ship: "job", refundFails: false, rounds: deeds, latencyMs: 0 } as const;
-  const brokenBy = async (ifExhausted: Program["ifExhausted"]) =>
-    (await check({ ...program, ifExhausted }, site)).violations.map(({ rule }) => rule);
-  expect(await brokenBy("block")).toContain("deliveriesArePaid");
-  expect(await brokenBy("dead")).toContain("nothingHappensTwice");
+  const { violations } = await check({ ...program, ifExhausted: "block" }, site);
+  expect(violations.map(({ rule }) => rule)).toContain("deliveriesArePaid");
+});
+
+it("finds that a step's function runs twice", async () => {
+  const site = memoryTarget(await plantedBuild("a step's function runs twice, with two keys"));
+  const found = await findFaults(programsOf(fixedSeeds(100), site), site, ["nothingHappensTwice"]);
+  expect([...found.keys()]).toContain("nothingHappensTwice");
 });

@@ -3,9 +3,149 @@
 import { describe, expect, it, vi } from "vitest";
 import { type Step, UnrecoverableError } from "../../../../../src/index.ts";
 import { failing } from "../step-functions.ts";
-import { type Code, startOrder } from "./order-fixture.ts";
+import { type Code, startOrder, type Tools } from "./order-fixture.ts";
 
 const CHILD = { queueName: "c", name: "book" };
+
+describe("what is undone", () => {
+  const hook: Code = ({ step, effect }) => step.onFailure("notice", effect("notice"));
+  const commit: Code = ({ step }) => step.run("ship", () => {}, { commit: true });
+  const charged: Code = ({ charge }) => charge();
+  const withoutUndo: Code = ({ step }) => step.run("look", () => {});
+  const failed: Code = ({ step, effect }) =>
+    step.run("hold", failing("full"), { attempts: 1, undo: effect("release") }).catch(() => {});
+  const called =
+    (name: string): Code =>
+    ({ step, effect }) =>
+      step.call(name, { queueName: "c", name }, { undo: effect(`un${name}`) }).catch(() => {});
+
+  const ENDINGS: Record<string, Code> = {
+    death: () => Promise.reject(new UnrecoverableError()),
+    rollback: ({ step }) => step.rollback("rejected"),
+    completion: () => {},
+  };
+
+  const CASES = [
+    { name: "a step with an undo", steps: [charged], death: ["refund"], rollback: ["refund"] },
+    { name: "a step without one", steps: [withoutUndo], death: [], rollback: [] },
+    { name: "a step that has failed", steps: [failed], death: ["release"], rollback: ["release"] },
+    { name: "a step before a commit", steps: [charged, commit], death: [], rollback: [] },
+    { name: "a step after a commit", steps: [commit, charged], death: ["refund"], rollback: ["refund"] },
+    { name: "a hook", steps: [hook, charged], death: ["refund", "notice"], rollback: ["refund"] },
+    { name: "a hook before a commit", steps: [hook, charged, commit], death: ["notice"], rollback: [] },
+    { name: "a call that has completed", steps: [called("book")], death: ["unbook"], rollback: ["unbook"] },
+    { name: "a call whose child has died", steps: [called("lock")], death: [], rollback: [] },
+  ];
+
+  it.each(
+    CASES.flatMap(({ name, steps, ...undone }) =>
+      Object.entries({ ...undone, completion: [] }).map(([ending, done]) => ({ name, steps, ending, done })),
+    ),
+  )("$name, at a $ending: $done", async ({ steps, ending, done }) => {
+    const order = await startOrder(async (tools) => {
+      for (const code of [...steps, ENDINGS[ending]!]) await code(tools);
+    });
+    order.world.worker("c", { book: () => {}, lock: ENDINGS["death"] as () => unknown });
+    const { state, cleanUp } = await order.after("10s");
+    expect({ state, done: order.done }).toEqual({ state: ending === "death" ? "dead" : "completed", done });
+    expect(cleanUp).not.toBe("failed");
+  });
+});
+
+it.each([
+  { ending: "a death", isCancelled: false, error: { message: "declined" } },
+  { ending: "a cancellation", isCancelled: true, error: { code: "cancelled" } },
+  { ending: "a death with a later cancellation", isCancelled: true, error: { message: "declined" } },
+])("a hook gets the error of $ending", async ({ isCancelled, error }) => {
+  const hook = vi.fn();
+  const order = await startOrder(async ({ step, pause }) => {
+    await step.onFailure("notice", hook);
+    await step.run("charge", () => {}, { undo: () => pause(1000) });
+    if ("code" in error) await step.wait("paid");
+    throw new UnrecoverableError("declined");
+  });
+  if (isCancelled) await order.cancel();
+  await order.after("10s");
+  expect(hook.mock.calls).toMatchObject([[{ error }]]);
+});
+
+it.each([
+  { undo: "is slow", first: (pause: Tools["pause"]) => pause(2000), done: ["release", "refund"] },
+  { undo: "keeps failing", first: failing("down"), done: ["refund"] },
+])("if an undo $undo, what runs is $done", async ({ first, done }) => {
+  const order = await startOrder(async ({ step, charge, pause, effect }) => {
+    await charge();
+    await step.run("hold", () => {}, { undo: () => first(pause).then(effect("release")), backoff: "1s" });
+    throw new UnrecoverableError();
+  });
+  await order.after("2m");
+  expect(order.done).toEqual(done);
+});
+
+it("a race undoes the step of its loser, and does not run its hook", async () => {
+  const order = await startOrder(({ step, effect }) =>
+    step.race("route", {
+      air: async (own: Step) => {
+        await own.onFailure("notice", effect("notice"));
+        await own.run("air", () => {}, { undo: effect("air") });
+        await own.wait("never");
+      },
+      sea: (own: Step) => own.sleep("sea", "1s"),
+    }),
+  );
+  expect([(await order.after("2s")).state, order.done]).toEqual(["completed", ["air"]]);
+});
+
+it.each([
+  { kind: "undo", status: 200, cleanUp: "done" },
+  { kind: "undo", status: 404, cleanUp: "done" },
+  { kind: "undo", status: 400, cleanUp: "running" },
+  { kind: "hook", status: 200, cleanUp: "done" },
+  { kind: "hook", status: 404, cleanUp: "running" },
+])("if the $kind returns the status $status, the clean-up is $cleanUp", async ({ kind, status, cleanUp }) => {
+  const undo = () => new Response(null, { status });
+  const order = await startOrder(async ({ step }) => {
+    await (kind === "hook" ? step.onFailure("notice", undo) : step.run("charge", () => {}, { undo }));
+    throw new UnrecoverableError();
+  });
+  expect((await order.after("1s")).cleanUp).toBe(cleanUp);
+});
+
+it.each([
+  { runMs: 2000, cleanUp: "done" },
+  { runMs: 100 * 3_600_000, cleanUp: "failed" },
+])("after a step that ignores its timeout for $runMs ms, the clean-up is $cleanUp", async ({ runMs, cleanUp }) => {
+  const order = await startOrder(({ step, pause, effect }) =>
+    step.run("charge", () => pause(runMs), { timeout: "1s", attempts: 1, undo: effect("refund") }),
+  );
+  expect([(await order.after("2h")).cleanUp, order.done]).toEqual([cleanUp, ["refund"]]);
+  await order.after(runMs);
+});
+
+it.each([
+  { childUndo: "works", undo: () => {}, cleanUp: "done" },
+  { childUndo: "fails", undo: failing("down"), cleanUp: "failed" },
+])("if a child dies and its undo $childUndo, its parent's clean-up is $cleanUp", async ({ undo, cleanUp }) => {
+  const order = await startOrder(({ step, charge }) => charge().then(() => step.call("book", CHILD)));
+  order.world.worker("c", (_job, { step }) =>
+    step.run("hold", failing("full"), { undo, attempts: 1, undoAttempts: 1 }),
+  );
+  expect(await order.after("1s")).toMatchObject({ state: "dead", cleanUp });
+});
+
+it.each([
+  { fromStep: "label", done: ["void"], cleanUp: "failed" },
+  { fromStep: "charge", done: ["void", "refund"], cleanUp: "done" },
+])("a rerun from $fromStep that dies undoes $done", async ({ fromStep, done, cleanUp }) => {
+  const mail = vi.fn(failing("bounced")).mockReturnValueOnce(undefined as never);
+  const order = await startOrder(async ({ step, charge, effect }) => {
+    await charge();
+    await step.run("label", () => {}, { undo: effect("void") });
+    await step.run("mail", mail, { attempts: 1 });
+  });
+  await order.queue.retry(order.id, { state: "completed", fromStep });
+  expect([(await order.after("1s")).cleanUp, order.done]).toEqual([cleanUp, done]);
+});
 
 it("parallel steps are undone in the reverse order of their start, whenever they ended", async () => {
   const order = await startOrder(async ({ step, pause, effect }) => {
