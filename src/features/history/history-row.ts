@@ -14,7 +14,7 @@ import { headlineOf } from "../../core/support/error-headline.ts";
 import { type Bytes, bytesOf, textOf, utf8Of } from "../../protocol/bytes.ts";
 import { idTime } from "../../protocol/id.ts";
 import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
-import { type Item, type RecordType, textFrom } from "../admin/transfer/export-line.ts";
+import { type KeyRecord, type RecordType, textFrom } from "../admin/transfer/export-line.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
 import { decodeTags } from "../job/job-tags.ts";
 import { readOverrides } from "../job/stored-options.ts";
@@ -32,8 +32,9 @@ export type HistoryRow = Record<Exclude<keyof typeof COLUMNS, "queue">, string |
 
 type Value = string | { readonly text: string; readonly base64: string };
 
-/** How much of a record is encoded before the event loop gets a turn: about 2 ms of work. */
+/** How much of a record or a page is encoded before the event loop gets a turn: about 2 ms of work. */
 const SLICE_CHARACTERS = 2 ** 18;
+const SLICE_ROWS = 100;
 
 /** PostgreSQL's text cannot hold NUL. */
 export function columnText(text: string | undefined): string | null {
@@ -44,14 +45,14 @@ export function columnText(text: string | undefined): string | null {
 export async function rowOf(job: PastJob, ports: Ports, { isPlain = false } = {}): Promise<HistoryRow> {
   const { id, sequence, ending, fields } = job;
   const text = (name: string) => (fields.has(name) ? columnText(textOf(fields.get(name) ?? "")) : null);
-  const rest = new Map(fields);
-  const [data = null, result = null] = (isPlain ? [] : ["payload", "result"]).map((name) => {
-    const lifted = readable(rest.get(name));
-    if (lifted !== undefined) rest.delete(name);
-    return lifted;
-  });
+  const data = isPlain ? null : readable(fields.get("payload"));
+  const result = isPlain ? null : readable(fields.get("result"));
+  const rest: Bytes[] = [];
+  for (const [name, value] of fields)
+    if ((name !== "payload" || data === null) && (name !== "result" || result === null)) rest.push(name, value);
   const error = fields.get("state") === "dead" && !isPlain ? text("last_error") : null;
-  const record = await joined(recordParts({ ...job, fields: rest }), ports);
+  const record = await recordOf([{ suffix: "job", type: "hash", items: rest }, ...job.sideKeys], ports);
+  const opts = text("opts") ?? "";
   const tags = decodeTags(fields.get("tags") ?? "");
   return {
     id,
@@ -63,7 +64,7 @@ export async function rowOf(job: PastJob, ports: Ports, { isPlain = false } = {}
     name: text("name") ?? NAME_DEFAULT,
     job_id: columnText(aliasText(fields.get("alias") ?? "")),
     lane: text("group"),
-    scheduler_id: columnText(readOverrides(text("opts") ?? "").occurrence?.schedulerId),
+    scheduler_id: opts.includes('"repeat"') ? columnText(readOverrides(opts).occurrence?.schedulerId) : null,
     parent_id: text("parent"),
     tags: tags.length === 0 ? null : JSON.stringify(tags),
     created_at: idTime(id).getTime(),
@@ -74,6 +75,16 @@ export async function rowOf(job: PastJob, ports: Ports, { isPlain = false } = {}
     result,
     record,
   };
+}
+
+/** Returns the rows of a page, and lets the event loop run in between. */
+export async function rowsOf(jobs: readonly PastJob[], ports: Ports): Promise<HistoryRow[]> {
+  const rows: HistoryRow[] = [];
+  for (const job of jobs) {
+    if (rows.length % SLICE_ROWS === 0) await nextTurn(ports);
+    rows.push(await rowOf(job, ports));
+  }
+  return rows;
 }
 
 /** Reverses {@link rowOf}, for a row as the database returns it. */
@@ -89,59 +100,62 @@ export function pastJobOf({ id, sequence, ending, data, result, record }: Record
   return { id: String(id), sequence: Number(sequence), ending: ending as EndingKind, fields, sideKeys };
 }
 
+function nextTurn(ports: Ports): Promise<void> {
+  return new Promise((resolve) => ports.later(resolve));
+}
+
 function wholeOf(field: Bytes | undefined): number | null {
   return field && Number.isSafeInteger(Number(field)) ? Number(field) : null;
 }
 
 /** The text of bytes that both databases store unchanged. */
-function readable(bytes: Bytes | undefined): string | undefined {
+function readable(bytes: Bytes | undefined): string | null {
   const text = bytes === undefined || bytes.includes("\0") ? undefined : textFrom(bytes);
-  return typeof text === "string" ? text : undefined;
+  return typeof text === "string" ? text : null;
 }
 
 function valueOf(bytes: Bytes): Value {
   const whole = readable(bytes);
-  if (whole !== undefined) return whole;
+  if (whole !== null) return whole;
   const end = bytes.indexOf("\n") + 1;
   const text = readable(bytes.slice(0, end));
-  return { text: text ?? "", base64: btoa(text === undefined ? bytes : bytes.slice(end)) };
+  return { text: text ?? "", base64: btoa(text === null ? bytes : bytes.slice(end)) };
 }
 
 function bytesIn(value: Value): Bytes {
   return typeof value === "string" ? bytesOf(value) : bytesOf(value.text) + atob(value.base64);
 }
 
-function* recordParts({ fields, sideKeys }: PastJob): Generator<string> {
-  const job = { suffix: "job", type: "hash", items: [...fields].flat() as readonly Item[] };
-  for (const key of [job, ...sideKeys]) {
-    yield `${key === job ? "{" : ","}${JSON.stringify(key.suffix)}:{"type":"${key.type}","items":[`;
-    const value = (at: number) => valueOf(key.items[at] as Bytes);
-    const isHash = key.type === "hash";
-    for (let at = 0; at < key.items.length; at += isHash ? 2 : 1)
-      yield (at === 0 ? "" : ",") + JSON.stringify(isHash ? [value(at), value(at + 1)] : value(at));
-    yield "]}";
-  }
-  yield "}";
-}
-
 /** Returns UTF-8, which a driver only copies. It would encode a long string in one go. */
-async function joined(parts: Iterable<string>, ports: Ports): Promise<Uint8Array> {
+async function recordOf(
+  keys: readonly Pick<KeyRecord, "suffix" | "type" | "items">[],
+  ports: Ports,
+): Promise<Uint8Array> {
   const slices: Uint8Array[] = [];
   let text = "";
-  for (const part of parts) {
-    text += part;
-    if (text.length < SLICE_CHARACTERS) continue;
-    slices.push(utf8Of(text));
-    text = "";
-    await new Promise<void>((resolve) => ports.later(resolve));
+  for (const key of keys) {
+    text += `${key === keys[0] ? "{" : "]},"}${JSON.stringify(key.suffix)}:{"type":"${key.type}","items":[`;
+    const items = key.items as readonly Bytes[];
+    const isHash = key.type === "hash";
+    for (let at = 0; at < items.length; at += isHash ? 2 : 1) {
+      const first = valueOf(items[at] as Bytes);
+      text += (at === 0 ? "" : ",") + JSON.stringify(isHash ? [first, valueOf(items[at + 1] as Bytes)] : first);
+      if (text.length < SLICE_CHARACTERS) continue;
+      slices.push(utf8Of(text));
+      text = "";
+      await nextTurn(ports);
+    }
   }
+  text += "]}}";
   if (slices.length === 0) return utf8Of(text);
   slices.push(utf8Of(text));
-  const whole = new Uint8Array(slices.reduce((sum, { length }) => sum + length, 0));
+  // Shared memory reaches SQLite's thread without another copy.
+  const whole = new Uint8Array(new SharedArrayBuffer(slices.reduce((sum, { length }) => sum + length, 0)));
   let at = 0;
   for (const slice of slices) {
     whole.set(slice, at);
     at += slice.length;
+    await nextTurn(ports);
   }
   return whole;
 }

@@ -6,7 +6,7 @@
 import type { QueuePlace } from "../command/queue-keys.ts";
 import type { History } from "./history.ts";
 import { linkRows } from "./history-link.ts";
-import { type HistoryRow, rowOf } from "./history-row.ts";
+import { type HistoryRow, rowOf, rowsOf } from "./history-row.ts";
 import { isFault, type Owner } from "./history-tables.ts";
 import type { PastJob } from "./past-job.ts";
 import { type HistoryStatus, SnapshotCommands } from "./snapshot-commands.ts";
@@ -27,9 +27,7 @@ export async function saveSnapshots(
 
   async function readPage(after?: number) {
     const snapshots = await commands.readAfter(after);
-    const rows: HistoryRow[] = [];
-    for (const job of snapshots) rows.push(await rowOf(job, engine.ports));
-    return { snapshots, rows };
+    return { snapshots, rows: await rowsOf(snapshots, engine.ports) };
   }
 
   /** Halves a page until it has found the job that the database refuses, and stores that as a plain row. */

@@ -102,6 +102,15 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       expect(jobs).toEqual([{ id, sequence, ending, fields, sideKeys }]);
     });
 
+    it("a workflow that is encoded in slices reads back whole", async () => {
+      const { queue, end, archive } = await setup();
+      const data = '😀"'.repeat(100_000);
+      const id = await end("order", data);
+      await archive();
+      const [step] = await queue.getSteps(id);
+      expect(JSON.stringify(step).includes(JSON.stringify({ receipt: data }))).toBe(true);
+    });
+
     it("archivers that start together on an empty database write each ending once", SLOW, async () => {
       const world = await setup();
       await world.endMany(600, (n) => ({ tags: [`t${n % 3}`] }));
