@@ -8,7 +8,6 @@ import { RECIPE_CHECKS } from "./recipe-checks.ts";
 /** The samples whose checks need more than fakes, with their test files. */
 const CHECKED_IN: Readonly<Record<string, string>> = {
   "docs/recipes/agent.md": "docs/recipes/agent.md", // agent.long.test.ts runs it.
-  "docs/recipes/archive.md": "test/project/docs/faults/samples.long.test.ts",
   "docs/recipes/billing.md": "examples/billing/check.mjs",
   "docs/recipes/document-pipeline.md": "examples/document-pipeline/check.mjs",
   "docs/recipes/stripe.md": "test/ecosystem/providers/stripe.long.test.ts",

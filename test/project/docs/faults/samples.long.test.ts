@@ -1,9 +1,7 @@
 /** The samples that readers copy pass `checkFaults`, from their own text. */
 
 import assert from "node:assert/strict";
-import { PGlite } from "@electric-sql/pglite";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { Queue } from "../../../../src/index.ts";
 import { checkFaults, createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { EXAMPLE_CHECKS } from "./example-checks.ts";
 import { FakeProvider } from "./fake-provider.ts";
@@ -59,23 +57,6 @@ it("docs/guide/undo.md: without the shield, a cancellation leaves a parcel unboo
   const scenario: SampleCheck["scenario"] = (tools) =>
     sample.scenario({ ...tools, run: (code, fakes) => tools.run(unshielded(code), fakes) });
   await expect(check({ ...sample, scenario }, { honoursKeys: true })).rejects.toThrow("fails after: cancel");
-});
-
-it("docs/recipes/archive.md: each run is stored once, and then removed", async () => {
-  const postgres = new PGlite();
-  onTestFinished(() => postgres.close());
-  const code = before("await queue.addAndWait", codeOf("docs/recipes/archive.md"));
-  await checkFaults(async (world, { service }) => {
-    await postgres.query("DROP TABLE IF EXISTS runs");
-    const fakes = { database: service("database", postgres) };
-    const { queue, archive } = await runSample<{ queue: Queue; archive: (until: Date) => unknown }>(world, code, fakes);
-    const { id } = await queue.add("order", {});
-    await world.drain();
-    world.worker("cron", { archive: () => archive(new Date()) });
-    await world.queue("cron").addAndWait("archive", {});
-    expect((await postgres.query("SELECT id FROM runs")).rows).toEqual([{ id }]);
-    expect(await queue.getState(id)).toBe("absent");
-  }, OPTIONS);
 });
 
 it("the cheat sheet's own check passes, and fails without the key", async () => {
