@@ -10,10 +10,10 @@ import { build } from "rolldown";
 import { beforeAll, expect, it } from "vitest";
 import { readJson, readText, root } from "../../project/tidy/repository.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
-import { installTestingPackages, PACKAGES } from "../testing/run-node.ts";
+import { installTestingPackages, JEST } from "../testing/run-node.ts";
 
-const JEST = [join(PACKAGES, "node_modules/jest/bin/jest.js"), "--no-watchman", "--transform={}"];
 const TIMEOUT = "--testTimeout=60000";
+const JEST_ARGS = [...JEST, "--transform={}", TIMEOUT];
 
 /** The application that the page leaves to the reader. */
 const MAIL = `
@@ -168,8 +168,7 @@ it("passes in Vitest", { timeout: 300_000 }, async () => {
 });
 
 it("passes in Jest's ES module mode", { timeout: 300_000 }, async () => {
-  const args = ["--experimental-vm-modules", ...JEST, TIMEOUT];
-  expect(await outputOf(project("jest-modules", "module", forJest), args)).toMatch(ALL_PASS);
+  expect(await outputOf(project("jest-modules", "module", forJest), JEST_ARGS)).toMatch(ALL_PASS);
 });
 
 it("passes in Jest when its imports are compiled to require", { timeout: 300_000 }, async () => {
@@ -178,5 +177,5 @@ it("passes in Jest when its imports are compiled to require", { timeout: 300_000
     const file = join(folder, name);
     await build({ input: file, external: (id) => id !== file, treeshake: false, output: { file, format: "cjs" } });
   }
-  expect(await outputOf(folder, [...JEST, TIMEOUT])).toMatch(ALL_PASS);
+  expect(await outputOf(folder, JEST_ARGS)).toMatch(ALL_PASS);
 });

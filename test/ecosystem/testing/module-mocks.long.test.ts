@@ -50,7 +50,7 @@ const RUNNERS = {
   jest: {
     type: "commonjs",
     compile: toCommonJs,
-    args: (rootDir: string) => [JEST, "--no-watchman", `--config=${JSON.stringify({ rootDir, transform: {} })}`],
+    args: (rootDir: string) => [...JEST, `--config=${JSON.stringify({ rootDir, transform: {} })}`],
   },
 };
 

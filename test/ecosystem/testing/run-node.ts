@@ -6,7 +6,7 @@ import { root } from "../../project/tidy/repository.ts";
 import { installPackages } from "../../support/install-packages.ts";
 
 export const PACKAGES = join(import.meta.dirname, "packages");
-export const JEST = join(PACKAGES, "node_modules/jest/bin/jest.js");
+export const JEST = ["--experimental-vm-modules", join(PACKAGES, "node_modules/jest/bin/jest.js"), "--no-watchman"];
 export const VITEST = join(root, "node_modules/vitest/vitest.mjs");
 
 /** Prisma neither reports usage nor downloads its migration engine, which `generate` does not run. */

@@ -12,7 +12,7 @@ beforeAll(installTestingPackages, 600_000);
 describe("checkFaults", () => {
   it.for([
     ["node:test", ["--test-reporter=tap", "node.test.cjs"]],
-    ["Jest", [JEST, TIMEOUT, "--no-watchman", '--config={"transform":{}}', "jest.test.cjs"]],
+    ["Jest", [...JEST, TIMEOUT, '--config={"transform":{}}', "jest.test.cjs"]],
     ["Vitest", [VITEST, "run", TIMEOUT]],
   ] as const)("tells buggy programs from correct ones in %s", { timeout: 600_000 }, async ([, args]) => {
     expect(await outputOf(args)).toMatch(/# pass 2|Tests:? +2 passed/);

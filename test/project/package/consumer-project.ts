@@ -1,8 +1,8 @@
 /** A project outside this repository that installs the package, with the programs in `toolchains/`. */
 
 import { execFile } from "node:child_process";
-import { cpSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { root } from "../tidy/repository.ts";
 
 /** Turns off the tools' telemetry and update checks, and removes the test runner's own settings. */
@@ -39,7 +39,9 @@ export class ConsumerProject {
   }
 
   write(name: string, text: string): void {
-    writeFileSync(join(this.folder, name), text);
+    const path = join(this.folder, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
   }
 
   bin(name: string): string {

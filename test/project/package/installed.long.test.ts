@@ -4,7 +4,7 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { symlinkSync, writeFileSync } from "node:fs";
+import { readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { packedOf } from "../../../tools/release/npm-pack.ts";
@@ -74,6 +74,7 @@ export const code = (error: EchoMQError): string => error.code + parseId("JOB000
 `;
 
 const folder = suiteFolder();
+let installedBytes: number;
 
 beforeAll(() => {
   const pack = ["pack", "--ignore-scripts", "--json", `--pack-destination=${folder}`];
@@ -81,6 +82,9 @@ beforeAll(() => {
   writeFileSync(join(folder, "package.json"), '{ "name": "consumer", "private": true }');
   const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline", "--omit=optional"];
   run("npm", ["install", ...flags, join(folder, filename)]);
+  installedBytes = readdirSync(join(folder, "node_modules"), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0);
   // The types of the platform, as a program for Node.js has them.
   symlinkSync(join(root, "node_modules", "@types"), join(folder, "node_modules", "@types"));
   symlinkSync(join(root, "node_modules", "undici-types"), join(folder, "node_modules", "undici-types"));
@@ -110,6 +114,10 @@ function compiled(file: string, flags: readonly string[]): string {
     return String((error as { stdout?: string }).stdout ?? error);
   }
 }
+
+it("installs less than 15 MB with its dependencies", () => {
+  expect(installedBytes).toBeLessThan(15_000_000);
+});
 
 describe("on Node.js", () => {
   it.for(["consumer.mjs", "consumer.cjs"])("%s loads every entry point and works", (file) => {

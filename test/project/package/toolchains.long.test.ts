@@ -3,17 +3,19 @@
  * docs/operate/compatibility.md. Set `ECHOMQ_TOOLS_DIR` to a folder to keep the tools installed between runs.
  */
 
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { cpSync, existsSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { transformWithOxc } from "vite";
+import { beforeAll, describe, expect, it } from "vitest";
 import { packedOf } from "../../../tools/release/npm-pack.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { suiteFolder, uniqueFolder } from "../../support/temp-folder.ts";
+import { blocksOf } from "../docs/page.ts";
 import { readJson, readText, root } from "../tidy/repository.ts";
 import { ConsumerProject } from "./consumer-project.ts";
 import { gitUrl, installFromGit } from "./git-install.ts";
+import { JEST, NESTJS_FILES, NEXTJS_FILES } from "./jest-projects.ts";
+import { serveNextApp } from "./next-app.ts";
 
 const node = process.execPath;
 
@@ -40,6 +42,12 @@ let bare: ConsumerProject;
 
 const url = () => `redis://127.0.0.1:${server().port}`;
 const emptyProject = () => new ConsumerProject(uniqueFolder(folder), { url: url() });
+
+/** Returns `name@version` for each of these packages, as `manifest` pins them. */
+function pinned(names: readonly string[], manifest = "test/project/package/toolchains/package.json"): string[] {
+  const { dependencies } = readJson(manifest) as { dependencies: Record<string, string> };
+  return names.map((name) => `${name}@${dependencies[name]}`);
+}
 
 beforeAll(async () => {
   bare = emptyProject();
@@ -69,12 +77,6 @@ describe("npm", () => {
   it("loads the optional peers only if they are installed", async () => {
     expect(await bare.json(node, "peers.mjs")).toEqual(WITHOUT_PEERS);
     expect(await full.json(node, "peers.mjs")).toEqual(WITH_PEERS);
-  });
-
-  it("installs from a git URL", async () => {
-    const project = emptyProject();
-    await installFromGit(project, await gitUrl(project, folder));
-    expect(await project.json(node, "app.cjs")).toEqual(RESULTS);
   });
 });
 
@@ -183,9 +185,11 @@ describe("TypeScript", () => {
 
   it.for([
     ["node10", "commonjs", ["typed.ts"]],
-    ["node16", "node16", ["typed.cts", "typed.mts"]],
+    ["node16", "node16", ["typed.mts"]],
+    ["node16", "node20", ["typed.cts"]],
+    ["nodenext", "nodenext", ["typed.cts", "typed.mts"]],
     ["bundler", "esnext", ["typed.mts"]],
-  ] as const)("compiles every entry point with %s resolution", async ([resolution, module, files]) => {
+  ] as const)("compiles every entry point with %s resolution and %s modules", async ([resolution, module, files]) => {
     for (const file of files) full.write(file, program);
     const flags = `--strict --target es2021 --types node --module ${module} --moduleResolution ${resolution}`;
     await full.run(full.bin("tsc"), ...flags.split(" "), ...files);
@@ -206,15 +210,41 @@ describe("TypeScript", () => {
       .replace("../../../src/index.ts", "echomq")
       .replace("../../../src/integrations/testing/index.ts", "echomq/testing");
     full.write("workflow.ts", tests);
-    const flags = "--noEmit --strict --target es2021 --types node --module node16";
+    const flags = "--noEmit --strict --target es2021 --types node --module node20";
     expect(await full.run(full.bin("tsc"), ...flags.split(" "), "workflow.ts")).toBe("");
   });
 });
 
 describe("Jest", () => {
+  const flags = ["--json", "--no-watchman", "--testTimeout=60000"];
+
   it("runs jobs with real and fake timers", async () => {
-    const report = await full.json(full.bin("jest"), "--json", "--testTimeout=30000");
+    const report = await full.json(node, ...JEST, ...flags, "\\.test\\.cjs$");
     expect(report).toMatchObject({ success: true, numPassedTests: 6 });
+  });
+
+  it("fails without its flag, with the message that the troubleshooting page quotes", async () => {
+    const message = "Must use import to load ES Module";
+    await expect(full.run(full.bin("jest"), "--no-watchman", "jobs.test.cjs")).rejects.toThrow(message);
+    expect(readText("docs/guide/troubleshooting.md")).toContain(message);
+  });
+
+  it.for([
+    [11, "nestjs-11"],
+    [12, "frameworks"],
+  ])("runs jobs in the set-up of NestJS %i", async ([, packages]) => {
+    const nest = pinned(["@nestjs/common", "@nestjs/core"], `test/ecosystem/web/${packages}/package.json`);
+    const tools = pinned(["jest", "ts-jest", "typescript"]);
+    const project = emptyProject();
+    await project.run("npm", "install", tarball, ...nest, nest[0]!.replace("common", "testing"), ...tools);
+    for (const [name, text] of Object.entries(NESTJS_FILES)) project.write(name, text);
+    expect(await project.json(node, ...JEST, ...flags)).toMatchObject({ success: true, numPassedTests: 3 });
+  });
+
+  it("runs jobs in the set-up of Next.js", async () => {
+    for (const [name, text] of Object.entries(NEXTJS_FILES)) full.write(name, text);
+    const report = await full.json(node, ...JEST, ...flags, "--config=next/jest.config.cjs");
+    expect(report).toMatchObject({ success: true, numPassedTests: 1 });
   });
 });
 
@@ -300,12 +330,8 @@ describe.for([
   let project: ConsumerProject;
 
   beforeAll(async () => {
-    const { dependencies } = readJson("test/project/package/toolchains/package.json") as {
-      dependencies: Record<string, string>;
-    };
     project = emptyProject();
-    const packages = [...installed, "@types/node"].map((name) => `${name}@${dependencies[name]}`);
-    await project.run("npm", "install", tarball, ...packages);
+    await project.run("npm", "install", tarball, ...pinned([...installed, "@types/node"]));
     project.write("metrics.mts", program);
     await project.run(
       full.bin("tsc"),
@@ -354,32 +380,69 @@ describe("Hono 4", () => {
 
 describe("Next.js", () => {
   it("runs a route's jobs on workers started in instrumentation", async () => {
-    // `agentUpgrade` would check for updates.
-    full.write("next/next.config.mjs", "export default { experimental: { agentUpgrade: false } };");
-    await full.run(full.bin("next"), "build", "next");
-    const args = ["start", "next", "--hostname=127.0.0.1", "--port=0"];
-    const child = spawn(full.bin("next"), args, {
-      cwd: full.folder,
-      env: full.env,
-      stdio: ["ignore", "pipe", "inherit"],
-    });
-    const exited = once(child, "exit");
-    onTestFinished(async () => {
-      child.kill("SIGKILL");
-      await exited;
-    });
-    const origin = await new Promise<string>((resolve, reject) => {
-      let output = "";
-      child.stdout.on("data", (chunk) => {
-        output += String(chunk);
-        const match = /(http:\/\/127\.0\.0\.1:\d+).*Ready/s.exec(output);
-        if (match !== null) resolve(match[1]!);
-      });
-      child.once("exit", () => reject(new Error(`next start exited: ${output}`)));
-    });
+    const origin = await serveNextApp(full);
     const response = await fetch(`${origin}/job`, { method: "POST", signal: AbortSignal.timeout(60_000) });
     expect(await response.json()).toEqual(RESULTS);
     expect(await full.json(node, "dashboard.mjs", origin)).toEqual(MOUNTED);
+  });
+});
+
+describe.for(["the tarball", "a git URL"])("the README's samples, installed from %s", (source) => {
+  const samples = blocksOf("README.md").filter(({ isRun }) => isRun);
+  const printed = samples.map(({ output }) => `${output.join("\n")}\n`);
+  const outputsOf = (run: (name: string) => Promise<string>) =>
+    Array.fromAsync(samples, (_, at) => run(`sample-${at}`));
+  /** Has no optional peer. */
+  let project: ConsumerProject;
+
+  beforeAll(async () => {
+    expect(samples.length).toBeGreaterThan(1);
+    project = emptyProject();
+    await project.run("npm", "install", ...pinned(["next", "react", "react-dom"]));
+    if (source === "the tarball") await project.run("npm", "install", tarball);
+    else await installFromGit(project, await gitUrl(project, folder));
+    for (const [at, { code }] of samples.entries()) {
+      project.write(`sample-${at}.mts`, code);
+      project.write(`sample-${at}.mjs`, (await transformWithOxc(code, "sample.ts")).code);
+    }
+  }, 600_000);
+
+  it("run on Node.js, Bun and Deno", async () => {
+    expect(await outputsOf((name) => project.run(node, `${name}.mts`))).toEqual(printed);
+    expect(await outputsOf((name) => project.run(full.bin("bun"), "--no-install", `${name}.mts`))).toEqual(printed);
+    expect(await outputsOf((name) => project.run(full.bin("deno"), "run", "-A", `${name}.mts`))).toEqual(printed);
+    expect(await project.json(node, "app.cjs")).toEqual(RESULTS);
+  });
+
+  it.for([
+    ["esbuild", "main.mjs", (to: string) => [...ESBUILD_FLAGS, "--format=esm", `--outfile=${to}/main.mjs`]],
+    ["webpack", "main.js", (to: string) => [...BUNDLERS[1][1](to), "--no-optimization-minimize"]],
+  ] as const)("run in a bundle from %s", async ([tool, bundle, argsFor]) => {
+    const outputs = await outputsOf(async (name) => {
+      const target = emptyProject();
+      await project.run(full.bin(tool), `./${name}.mjs`, ...argsFor(target.folder));
+      return await target.run(node, bundle);
+    });
+    expect(outputs).toEqual(printed);
+  });
+
+  it("run in routes of Next.js", async () => {
+    rmSync(join(project.folder, "next"), { recursive: true });
+    for (const at of samples.keys()) {
+      const route = `
+        export async function POST() {
+          const { log } = console;
+          let text = "";
+          console.log = (line) => (text += line + "\\n");
+          await import("../../../sample-${at}.mjs").finally(() => (console.log = log));
+          return new Response(text);
+        }
+      `;
+      project.write(`next/app/sample-${at}/route.js`, route);
+    }
+    const origin = await serveNextApp(project);
+    const request = { method: "POST", signal: AbortSignal.timeout(60_000) };
+    expect(await outputsOf(async (name) => await (await fetch(`${origin}/${name}`, request)).text())).toEqual(printed);
   });
 });
 
