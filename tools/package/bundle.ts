@@ -97,7 +97,9 @@ export async function bundle(): Promise<Map<string, string>> {
   );
 }
 
-/** Keeps each entry point in a file that no chunk imports. Rolldown would add the names that chunks need to its exports. */
+/**
+ * Keeps each entry point in a file that no chunk imports. Rolldown would add the names that chunks need to its exports.
+ */
 function facades(): Plugin {
   const filter = { id: /facade:/ };
   return {

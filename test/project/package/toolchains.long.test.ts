@@ -390,8 +390,6 @@ describe("Next.js", () => {
 describe.for(["the tarball", "a git URL"])("the README's samples, installed from %s", (source) => {
   const samples = blocksOf("README.md").filter(({ isRun }) => isRun);
   const printed = samples.map(({ output }) => `${output.join("\n")}\n`);
-  const outputsOf = (run: (name: string) => Promise<string>) =>
-    Array.fromAsync(samples, (_, at) => run(`sample-${at}`));
   /** Has no optional peer. */
   let project: ConsumerProject;
 
@@ -406,6 +404,12 @@ describe.for(["the tarball", "a git URL"])("the README's samples, installed from
       project.write(`sample-${at}.mjs`, (await transformWithOxc(code, "sample.ts")).code);
     }
   }, 600_000);
+
+  async function outputsOf(run: (name: string) => Promise<string>): Promise<string[]> {
+    const outputs: string[] = [];
+    for (const at of samples.keys()) outputs.push(await run(`sample-${at}`));
+    return outputs;
+  }
 
   it("run on Node.js, Bun and Deno", async () => {
     expect(await outputsOf((name) => project.run(node, `${name}.mts`))).toEqual(printed);
