@@ -33,19 +33,17 @@ export const eraseHistoryCommand = defineQueueCommand<Confirming & Partial<Recor
   mayBeAbsent: true,
   declare: (command) =>
     command
-      .addOption(new Option("--tag <tag>", "exact tag").conflicts(["lane", "id"]))
-      .addOption(new Option("--lane <name>", "exact lane name").conflicts("id"))
+      .addOption(new Option("--tag <tag>", "exact tag").conflicts("id"))
+      .addOption(new Option("--lane <name>", "exact lane name; with --tag, only that tag in this lane").conflicts("id"))
       .option("--id <id>", "job ID, or a jobId for all of its runs")
       .option(...YES_OPTION),
   async run(call) {
     const { queue, options } = call;
-    const name = SUBJECTS.find((each) => options[each] !== undefined);
-    if (name === undefined) throw new CliError("usage", "specify --tag, --lane or --id");
-    const subject = { [name]: options[name] } as HistorySubject;
-    if (
-      !(await confirm(call, `Permanently erase the jobs with the ${name} ${quote(options[name])} from the history of`))
-    )
-      return;
+    const given = SUBJECTS.filter((name) => options[name] !== undefined);
+    if (given.length === 0) throw new CliError("usage", "specify --tag, --lane or --id");
+    const subject = Object.fromEntries(given.map((name) => [name, options[name]])) as HistorySubject;
+    const whose = given.map((name) => `the ${name} ${quote(options[name])}`).join(" and ");
+    if (!(await confirm(call, `Permanently erase the jobs with ${whose} from the history of`))) return;
     const erased = await withQueue(call, (core) => core.eraseHistory(subject));
     writeOutput(call, { queue, ...subject, erased }, `erased ${jobCount(erased)} from history\n`);
   },

@@ -12,8 +12,15 @@ import type { RowFilter } from "./history-listing.ts";
 import { saveSnapshots } from "./save-snapshots.ts";
 import { SnapshotCommands } from "./snapshot-commands.ts";
 
-/** Whose data to erase. An `id` is a generated one, or a `jobId`, which means all of its runs. */
-export type HistorySubject = { readonly tag: string } | { readonly lane: string } | { readonly id: string };
+/**
+ * Whose data to erase. A tag with a lane means that tag only in that lane. An `id` is a generated one, or a `jobId`,
+ * which means all of its runs.
+ */
+export type HistorySubject =
+  { readonly tag: string; readonly lane?: string } | { readonly lane: string } | { readonly id: string };
+
+/** The members that a subject can have, in alphabetical order. */
+const SUBJECTS = ["tag", "lane", "lane,tag", "id"];
 
 /** Snapshots become rows first, so there is one place to erase, and a stalled archiver finds their keys taken. */
 export async function eraseHistory(place: QueuePlace, subject: HistorySubject): Promise<number> {
@@ -59,13 +66,22 @@ export async function noteObliterated({ engine, queue }: QueuePlace): Promise<vo
 }
 
 function filterOf(subject: HistorySubject): RowFilter {
-  const [[name, value] = [], ...others] = Object.entries(subject ?? {}) as [string, unknown][];
-  if (others.length > 0 || typeof value !== "string" || !["tag", "lane", "id"].includes(name ?? ""))
-    throw invalidOption("The subject", 'one tag, lane or id, as in { tag: "user:7" }', subject);
-  if (name === "tag") assertTag(value);
-  else if (name === "lane") assertLane(value);
-  else if (!isJobId(value)) aliasName(value);
-  return { [name === "id" && !isJobId(value) ? "jobId" : String(name)]: value };
+  const isValid = Object.values(subject ?? {}).every((value) => typeof value === "string");
+  if (
+    !isValid ||
+    !SUBJECTS.includes(
+      Object.keys(subject ?? {})
+        .sort()
+        .join(),
+    )
+  )
+    throw invalidOption("The subject", 'a tag, a lane, both, or an id, as in { tag: "user:7" }', subject);
+  const { tag, lane, id } = subject as RowFilter;
+  if (tag !== undefined) assertTag(tag);
+  if (lane !== undefined) assertLane(lane);
+  if (id === undefined || isJobId(id)) return { tag, lane, id };
+  aliasName(id);
+  return { jobId: id };
 }
 
 function requireHistory({ engine, queue }: QueuePlace): History {

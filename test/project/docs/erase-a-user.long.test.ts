@@ -7,6 +7,7 @@ import { closing, ownServer } from "../../servers/integration/connection/everyda
 import { recordingPorts } from "../../servers/integration/valkey/setup-engine.ts";
 import type { TestServer } from "../../support/server/start-server.ts";
 import { until } from "../../support/until.ts";
+import { openWorld } from "../../support/worlds/test-world.ts";
 import { loadRecipe } from "./load-recipe.ts";
 
 type Erase = (queue: object, tag: string) => Promise<boolean>;
@@ -106,4 +107,16 @@ it("stops at a refund that is still owed", async () => {
   await until(async () => (await queue.getState(id)) === "dead");
   await expect(erase(queue, "user:7")).rejects.toThrow(id);
   expect(await queue.getState(id)).toBe("dead");
+});
+
+it("erases the user's history too, also of the jobs that it has cancelled", async () => {
+  const { erase } = await setup();
+  const world = openWorld();
+  const queue = world.queue(defineQueue("mail", { jobs: { send: {} }, history: { age: "400d" } }));
+  const [ada, bob] = await queue.addBulk(
+    ["user:7", "user:8"].map((tag) => ({ name: "send", data: {}, opts: { tags: [tag] } })),
+  );
+  await queue.cancel(bob!.id);
+  expect(await erase(queue, "user:7")).toBe(true);
+  expect([await queue.getEndings(ada!.id), await queue.getState(bob!.id)]).toEqual([[], "dead"]);
 });

@@ -388,6 +388,19 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       expect(await queue.getJob(id)).toBeUndefined();
     });
 
+    it("of a tag in a lane spares that tag in other lanes, and that lane's other jobs", async () => {
+      const { queue, end } = await setup();
+      const ids = [];
+      for (const [lane, tag] of [
+        ["acme", "user:7"],
+        ["acme", "user:8"],
+        ["other", "user:7"],
+      ] as const)
+        ids.push(await end("run", "data", { lane, tags: [tag] }));
+      expect(await queue.eraseHistory({ tag: "user:7", lane: "acme" })).toBe(1);
+      expect(await Promise.all(ids.map((id) => queue.getState(id)))).toEqual(["absent", "completed", "completed"]);
+    });
+
     it("is not undone by a late archiver", async () => {
       const world = await setup();
       await world.end("run", "gone", { tags: ["user:7"] });

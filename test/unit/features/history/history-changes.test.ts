@@ -5,12 +5,18 @@ import { archiveWorld, closed, lastingStore } from "../../../support/history/arc
 import { sqliteDatabase } from "../../../support/history/databases.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
 
-it.each([undefined, {}, "user:7", { tag: undefined }, { tag: "" }, { name: "run" }, { tag: "a", lane: "b" }])(
-  "eraseHistory refuses the subject %j",
-  async (subject) => {
-    expect(await errorOf(openWorld().queue("mail").eraseHistory(subject))).toMatchObject({ code: "invalid_option" });
-  },
-);
+it.each([
+  undefined,
+  {},
+  "user:7",
+  { tag: undefined },
+  { tag: "" },
+  { name: "run" },
+  { tag: "a", id: "b" },
+  { tag: "a", lane: undefined },
+])("eraseHistory refuses the subject %j", async (subject) => {
+  expect(await errorOf(openWorld().queue("mail").eraseHistory(subject))).toMatchObject({ code: "invalid_option" });
+});
 
 it("eraseHistory never passes for done while rows are out of its reach", async () => {
   const world = await archiveWorld(sqliteDatabase());
