@@ -10,7 +10,6 @@ import { mkdtempDisposableSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { DatabaseSync } from "node:sqlite";
 import { Archiver } from "echomq";
 import { createDashboard } from "echomq/dashboard";
@@ -58,6 +57,7 @@ const march = { since: Date.parse("2027-03-01"), until: Date.parse("2027-04-01")
 const search = new URLSearchParams({ queue: "billing", tag: "customer:bob", ...march });
 console.log(`In a browser: http://127.0.0.1:${server.address().port}/#/history?${search}\nPress Enter to stop.`);
 
-for await (const _ of createInterface({ input: process.stdin })) break;
+await once(process.stdin, "readable");
+process.stdin.destroy();
 server.close().closeAllConnections();
 await dashboard.close();
