@@ -16,7 +16,7 @@ const invoices = defineQueue("invoices", {
   history: { age: "400d" },
 });
 
-/** Bills each store at once, and then monthly. One month is free, one fails, and one succeeds when it is retried. */
+/** Bills each store monthly. One month is free, one fails, and one succeeds when it is retried. */
 export async function startInvoices(connection: Engine): Promise<void> {
   const { clock } = connection.ports;
   const startDate = clock.now();
@@ -25,7 +25,7 @@ export async function startInvoices(connection: Engine): Promise<void> {
   const handlers = invoices.handlers({
     async "bill-month"(job, { step }) {
       const { store } = job.data;
-      const month = `${store} ${Math.round((clock.now() - startDate) / MONTH_MS) + 1}`;
+      const month = `${store} ${Math.round((clock.now() - startDate) / MONTH_MS)}`;
       const orders = await step.run("count-orders", () =>
         sleep(clock, 900).then(() => (month === "store-lima 3" ? 0 : 412)),
       );
