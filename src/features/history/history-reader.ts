@@ -15,6 +15,7 @@ import type { PageLimits, RowFilter } from "./history-listing.ts";
 import type { RowPage } from "./history-tables.ts";
 import type { PastJob } from "./past-job.ts";
 import { type HistoryStatus, type JobName, SnapshotCommands } from "./snapshot-commands.ts";
+import { searchSnapshots } from "./snapshot-search.ts";
 
 /** One call's access to a queue's history. A method that needs the database throws `history_unavailable` without it. */
 export class HistoryReader {
@@ -98,17 +99,16 @@ export class HistoryReader {
     );
   }
 
-  /** Reads the endings next to the filter's cursor. Its other conditions apply only to rows. */
+  /** Reads the endings next to the filter's cursor. Snapshots are not filtered by `id`, `jobId` or `last`. */
   async page(filter: RowFilter, limits: PageLimits): Promise<RowPage> {
-    const { cursor, isDescending } = filter;
+    const { isDescending } = filter;
     const readRows = async (): Promise<RowPage> =>
       (await (await this.rows())?.list(filter, limits)) ?? { jobs: [], cursor: undefined };
     // Rows are older than snapshots, so they come first when ascending.
     const early = isDescending ? undefined : await readRows();
     if (early !== undefined && !isEmpty(early)) return fromRows(early);
-    const jobs = await this.snapshots[isDescending ? "readBefore" : "readAfter"](cursor, limits.rows);
-    const waiting = { jobs, cursor: jobs.at(-1)?.sequence };
-    if (isDescending) return jobs.length > 0 ? waiting : await readRows();
+    const waiting = await searchSnapshots(this.#place, filter, limits.rows);
+    if (isDescending) return isEmpty(waiting) ? await readRows() : waiting;
     const moved = await readRows();
     return isEmpty(moved) ? waiting : fromRows(moved);
   }

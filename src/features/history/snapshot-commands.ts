@@ -158,12 +158,13 @@ export class SnapshotCommands {
    * one is larger. Only an empty page means that there are no more.
    */
   async readAfter(sequence = 0, most: number = PASTDROP_COUNT_MAX): Promise<Snapshot[]> {
-    return await this.#readWaiting([`(${sequence}`, "+inf", "BYSCORE"], most);
+    const list = () => this.listWaiting([`(${sequence}`, "+inf", "BYSCORE"], most);
+    return (await readSnapshots(this.#engine, this.#keys.base, list)).snapshots;
   }
 
-  /** Like {@link readAfter}, but before a sequence number and newest first. */
-  async readBefore(sequence = Number.MAX_SAFE_INTEGER, most: number = PASTDROP_COUNT_MAX): Promise<Snapshot[]> {
-    return await this.#readWaiting([`(${sequence}`, "-inf", "BYSCORE", "REV"], most);
+  /** Returns the entries in a range of sequence numbers, which is given as to `ZRANGE`. */
+  listWaiting(range: readonly Bytes[], most: number): Promise<Bytes[]> {
+    return this.#range(pastWaitingKey(this.#keys.base), range, most);
   }
 
   /**
@@ -222,12 +223,6 @@ export class SnapshotCommands {
   async #defaultBound(): Promise<number> {
     const { maxBytes = Infinity } = (await readServerMemory(this.#engine, this.#keys.queue)) ?? {};
     return Math.min(BACKLOG_BYTES_DEFAULT, Math.ceil(maxBytes * BACKLOG_SHARE_DEFAULT));
-  }
-
-  async #readWaiting(range: readonly Bytes[], most: number): Promise<Snapshot[]> {
-    const { base } = this.#keys;
-    const list = () => this.#range(pastWaitingKey(base), range, most);
-    return (await readSnapshots(this.#engine, base, list)).snapshots;
   }
 
   async #entriesOf(name: JobName, most: number, before: number): Promise<Bytes[]> {

@@ -309,6 +309,16 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       expect(await pagesOf(world, { since: row.finished_at, until: row.finished_at })).toEqual([[job!.id]]);
     });
 
+    it("by time finds such an ending while it is a snapshot", async () => {
+      const store = lastingStore();
+      const world = await archiveWorld((await setup()).database, { store });
+      await world.end("run");
+      store.time.offsetMs = -DAY_MS;
+      const id = await world.end("run");
+      const { jobs } = await world.queue.searchJobs({ until: Date.now() - DAY_MS / 2 }, { from: "last" });
+      expect(jobs).toMatchObject([{ id }]);
+    });
+
     it("walks one index, for a bounded distance", SLOW, async () => {
       const world = await setup();
       const { database } = world;

@@ -1,6 +1,8 @@
 /** A search lists each job once, wherever it is and however it moves. */
 
 import { describe, expect, it } from "vitest";
+import { withMember } from "../../../../src/core/engine/engine-view.ts";
+import { Queue } from "../../../../src/index.ts";
 import { PLACES, readsFixture } from "./reads-fixture.ts";
 
 const ENDS = ["first", "last"] as const;
@@ -38,6 +40,32 @@ describe.each(PLACES)("among jobs that are %ss", (place) => {
     }
   });
 
+  it("a page by time spends no budget on the jobs outside its range", async () => {
+    const { world, queue, run, archive } = readsFixture();
+    for (let n = 0; n < 6; n++) await run("run");
+    const since = world.clock.now();
+    const id = await run("run");
+    const until = world.clock.now() - 1;
+    for (let n = 0; n < 6; n++) await run("run");
+    if (place === "row") await archive();
+    for (const from of ENDS) {
+      const { jobs } = await queue.searchJobs({ state: "completed", since, until }, { from, budget: 5 });
+      expect(jobs, from).toMatchObject([{ id }]);
+    }
+  });
+
+  it("finds every match if they are too large for one read", { tags: "slow" }, async () => {
+    const { run, archive, ids } = readsFixture();
+    const large: string[] = [];
+    for (let n = 0; n < 4; n++) {
+      large.push(await run("run", { lane: "large" }, "x".repeat(500_000)));
+      await run("run");
+    }
+    if (place === "row") await archive();
+    expect(await ids({ lane: "large" })).toEqual(large);
+    expect(await ids({ lane: "large" }, { from: "last" })).toEqual(large.toReversed());
+  });
+
   it("a job is listed as it last ended, and a removed one not at all", async () => {
     const { world, queue, run, archive, search, carrier } = readsFixture();
     const id = await run("order");
@@ -72,6 +100,19 @@ it("says where each job is, and searches one place", async () => {
   await expect(client.searchJobs({})).rejects.toMatchObject({ code: "history_unavailable" });
   for (const options of [{ source: "disk" }, { cursor: "recorded.1..x" }, { cursor: "dead{}" }])
     await expect(queue.searchJobs({}, options as never)).rejects.toMatchObject({ code: "invalid_option" });
+});
+
+it.each(ENDS)("misses no snapshot that is archived while a search from the %s job looks at it", async (from) => {
+  const { world, shop, run, archive } = readsFixture();
+  const id = await run("run", { tags: ["t"] });
+  let moves = 0;
+  const command: typeof world.connection.command = async (parts, node) => {
+    if (String(parts[1]).includes(":past:job:") && moves++ === 0) await archive();
+    return await world.connection.command(parts, node);
+  };
+  await using queue = new Queue(shop, { connection: withMember(world.connection, "command", command) });
+  expect((await queue.searchJobs({ tag: "t" }, { from, source: "history" })).jobs).toMatchObject([{ id }]);
+  expect(moves).toBeGreaterThan(0);
 });
 
 it("finds a retained job that history does not have", async () => {

@@ -67,7 +67,6 @@ it("ends a page at about 2 MiB, and finds the rest by its cursor", async () => {
   const page = await commands.readAfter();
   const [last] = await commands.readAfter(page.at(-1)!.sequence);
   expect([page.length, await commands.readAfter(last!.sequence)]).toEqual([2, []]);
-  expect(await commands.readBefore(last!.sequence)).toEqual(page.toReversed());
   const newest = await commands.find({ jobId: "a" }, 100);
   expect(newest).toEqual({ isLive: false, hasMore: true, snapshots: [last, page[1]] });
   const rest = await commands.find({ jobId: "a" }, 100, { before: page[1]!.sequence });
