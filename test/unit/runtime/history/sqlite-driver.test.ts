@@ -71,18 +71,17 @@ it("a backup that is copied over the file is noticed by the clients that stay op
   expect(await database.query("PRAGMA integrity_check")).toEqual([{ integrity_check: "ok" }]);
 });
 
-it("an erasure leaves no byte, also of index entries that have moved between pages", SLOW, async () => {
+it("an erasure leaves no byte, also in the log and in unused parts of the file", SLOW, async () => {
   const database = sqliteDatabase();
   const world = await archiveWorld(database);
-  const name = (n: number) => `${(n * 7919) % 4001}`.padEnd(120, n % 2 === 0 ? "GONE" : "kept");
-  await world.endMany(4000, (n) => ({ jobId: name(n), tags: [n % 2 === 0 ? "GONE" : "kept", name(n)] }));
+  await world.endMany(200, (n) => ({ tags: [n % 2 === 0 ? "GONE" : "kept", "x".repeat(200)] }));
   await world.archive();
-  // An open connection keeps the write-ahead log from being deleted.
+  // An open connection keeps the write-ahead log from being deleted. The index leaves copies, as a page split can.
   using other = new DatabaseSync(database.path);
-  other.exec("SELECT 1 FROM echomq_history_queues");
-  expect(await world.queue.eraseHistory({ tag: "GONE" })).toBe(2000);
-  expect(bytesBeside(database.path).split("GONE")).toHaveLength(1);
-  expect(await world.count()).toBe(2000);
+  other.exec("CREATE INDEX mine ON echomq_history (tags); DROP INDEX mine");
+  expect(await world.queue.eraseHistory({ tag: "GONE" })).toBe(100);
+  expect(bytesBeside(database.path).includes("GONE")).toBe(false);
+  expect(await world.count()).toBe(100);
 });
 
 it("an erasure says that a reader keeps the bytes in the files, and a repeat removes them", SLOW, async () => {
