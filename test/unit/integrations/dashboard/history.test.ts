@@ -1,6 +1,7 @@
 /** The dashboard's API on a queue with history. */
 
-/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-call, typescript/no-unsafe-assignment, typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
+/* oxlint-disable typescript/no-unsafe-call, typescript/no-unsafe-member-access -- responses are untyped JSON */
+/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-return */
 
 import { describe, expect, it } from "vitest";
 import { defineQueue, UnrecoverableError } from "../../../../src/index.ts";
