@@ -36,7 +36,9 @@ async function afterOutage(connection: string, approval: string) {
 it.each([1, 50_000])("an old worker gets a redelivered message of %i characters", async (length) => {
   const approval = "é".repeat(length);
   const queue = await afterOutage((await startValkey()).url, approval);
-  expect(await queue.retryJobs({}, { messages: "redeliver" })).toBe(1);
+  // The old worker has refunded both, so only a retry from the charge runs one again.
+  expect(await queue.retryJobs({}, { messages: "redeliver" })).toBe(0);
+  expect(await queue.retry("wanted", { fromStep: "charge", messages: "redeliver" })).toBe("ok");
   expect([await queue.result("wanted"), await queue.getState("cancelled")]).toEqual([approval, "dead"]);
 });
 
