@@ -68,7 +68,8 @@ class PostponedNames:
             if not was_refused:
                 refusals.untried_due_at = now + run_seconds + delay_seconds
             cause = "Jobs named %r are postponed, because a full or evicting server refuses the jobs that they add"
-            throttled_log.warn(f"{cause}. Give it more memory, or set noeviction (JOBS_POSTPONED)", claim.name)
+            cures = "Give it more memory, set noeviction, or check the queue's history database"
+            throttled_log.warn(f"{cause}. {cures} (JOBS_POSTPONED)", claim.name)
             return Postponement(run_seconds, delay_seconds)
 
     def note_refusal(self, claim: Claim, run_seconds: float) -> None:

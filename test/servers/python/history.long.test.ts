@@ -27,3 +27,21 @@ it("a Python worker's endings are recorded, and a full backlog refuses a Python 
   await producer.untilLines(1);
   expect(producer.lines).toEqual([expect.stringMatching(/^backlog_full: .*history/)]);
 });
+
+it("a full backlog costs a Python handler's own add no attempt", async (context) => {
+  const { options, closing, start } = await openFixture(python, context);
+  const models = defineQueue("models", { jobs: { job: {} }, history: { age: "1d", maxBacklogBytes: 1024 } });
+  const queue = closing(new Queue(models, { ...options, history: false }));
+  const { id } = await queue.add("job", "forward", { attempts: 1 });
+  await queue.cancel((await queue.add("job", "x".repeat(1024), { delay: "1h" })).id);
+  const worker = start(`
+def handle(job):
+    say(job.data)
+    if job.data == "forward":
+        Queue("models").add("job", "forwarded")
+Worker("models", handle).run()`);
+  await until(async () => worker.lines.length > 1 || (await queue.getState(id)) === "dead");
+  expect(await queue.getState(id)).not.toBe("dead");
+  await queue.setHistory("off");
+  await until(() => worker.lines.includes("forwarded"));
+});

@@ -11,6 +11,7 @@ import { EVICTION_ADVICE } from "../../../core/engine/eviction.ts";
 import { dropOldest } from "../../../core/support/drop-oldest.ts";
 import {
   isCausedByEviction,
+  isCausedByHistory,
   isCausedByRefusedAdd,
   RERUN_DELAY_MS_MAX,
   rerunDelayMs,
@@ -102,9 +103,7 @@ export class PostponedNames implements RefusalCount {
     const { claimed, run } = attempt;
     const { error, runMs } = refusals;
     const { ports, log, ender } = this.#worker;
-    const [server, cures] = isCausedByEviction(error)
-      ? ["a server that evicts keys", `${EVICTION_ADVICE}.`]
-      : ["a full server", "Give it more memory, or replace queue.add with step.add, which may exceed the limit."];
+    const [server, cures] = describeRefusal(error);
     const cause = `jobs named ${quote(claimed.name || NAME_DEFAULT)} are postponed, because ${server} refuses the jobs that they add.`;
     log.warn("postponed", `${cause} ${cures}`, { code: "JOBS_POSTPONED", error });
     // The jitter mixes the backlog, so that jobs that add nothing are not stuck behind those that are refused.
@@ -119,4 +118,11 @@ export class PostponedNames implements RefusalCount {
     // Each claim counts towards a rate limit, so the job keeps its slot for as long as a refused run did.
     run.setLimit("postponing", ports.clock.after(runMs, end));
   }
+}
+
+/** Returns who refuses the adds, and what to do about it. */
+function describeRefusal(error: unknown): readonly [refuser: string, cures: string] {
+  if (isCausedByEviction(error)) return ["a server that evicts keys", `${EVICTION_ADVICE}.`];
+  if (isCausedByHistory(error)) return ["a queue whose history is behind", "Check its database and its archiver."];
+  return ["a full server", "Give it more memory, or replace queue.add with step.add, which may exceed the limit."];
 }

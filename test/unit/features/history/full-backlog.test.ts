@@ -125,3 +125,37 @@ it("a producer keeps the order and the IDs of the adds that wait for its declara
   const added = await Promise.all([{}, { id: "JOB00000000001" }, {}].map((opts) => queue.add("note", 1, opts)));
   expect([added[1]!.id, added[0]!.id < added[2]!.id, await queue.count()]).toEqual(["JOB00000000001", true, 3]);
 });
+
+it("costs a handler's own add no attempt, so it neither kills a job nor runs an undo", async () => {
+  const { world, queue, snapshots, fill } = setup();
+  const effects: unknown[] = [];
+  const handlers = shop.handlers({
+    note: ({ data }) => (data === "forward" ? queue.add("note", "forwarded") : effects.push(data)),
+    async order(_, { step }) {
+      await step.run("charge", () => {}, { undo: () => effects.push("refund") });
+      await step.run("mail", async () => void (await queue.add("note", "receipt")), { attempts: 1 });
+    },
+  });
+  await queue.add("order", 1);
+  await queue.add("note", "forward", { attempts: 1 });
+  await fill();
+  const worker = world.worker(shop, handlers, { history: false });
+  await world.advance("1h");
+  expect([effects, (await queue.getJobCounts()).dead]).toEqual([[], 0]);
+  await worker.close();
+  await snapshots.drop(await snapshots.readAfter());
+  world.worker(shop, handlers);
+  await world.advance("10m");
+  expect(effects.toSorted()).toEqual(["forwarded", "receipt"]);
+});
+
+it("an add beyond maxWaiting still uses its handler's attempt", async () => {
+  const world = openWorld();
+  const full = world.queue("full");
+  await full.setLimits({ maxWaiting: 1 });
+  await full.add("job", 1);
+  world.worker("source", () => full.add("job", 2));
+  const { id } = await world.queue("source").add("job", 1, { attempts: 1 });
+  await world.advance("1m");
+  expect(await world.queue("source").getJob(id)).toMatchObject({ state: "dead", error: { code: "backlog_full" } });
+});
