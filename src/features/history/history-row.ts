@@ -11,7 +11,7 @@
 
 import type { Ports } from "../../core/engine/ports.ts";
 import { headlineOf } from "../../core/support/error-headline.ts";
-import { type Bytes, bytesOf, textOf, utf8Of } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf, pooledArrayOf, textOf } from "../../protocol/bytes.ts";
 import { idTime } from "../../protocol/id.ts";
 import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
 import { type KeyRecord, type RecordType, textFrom } from "../admin/transfer/export-line.ts";
@@ -114,12 +114,12 @@ function readable(bytes: Bytes | undefined): string | null {
   return typeof text === "string" ? text : null;
 }
 
+/** Its texts stay UTF-8 bytes. JSON escapes only ASCII in them, so the record needs no encoding. */
 function valueOf(bytes: Bytes): Value {
-  const whole = readable(bytes);
-  if (whole !== null) return whole;
-  const end = bytes.indexOf("\n") + 1;
-  const text = readable(bytes.slice(0, end));
-  return { text: text ?? "", base64: btoa(text === null ? bytes : bytes.slice(end)) };
+  if (readable(bytes) !== null) return bytes;
+  const line = bytes.slice(0, bytes.indexOf("\n") + 1);
+  const text = readable(line) === null ? "" : line;
+  return { text, base64: btoa(bytes.slice(text.length)) };
 }
 
 function bytesIn(value: Value): Bytes {
@@ -141,14 +141,14 @@ async function recordOf(
       const first = valueOf(items[at] as Bytes);
       text += (at === 0 ? "" : ",") + JSON.stringify(isHash ? [first, valueOf(items[at + 1] as Bytes)] : first);
       if (text.length < SLICE_CHARACTERS) continue;
-      slices.push(utf8Of(text));
+      slices.push(pooledArrayOf(text));
       text = "";
       await nextTurn(ports);
     }
   }
   text += "]}}";
-  if (slices.length === 0) return utf8Of(text);
-  slices.push(utf8Of(text));
+  if (slices.length === 0) return pooledArrayOf(text);
+  slices.push(pooledArrayOf(text));
   // Shared memory reaches SQLite's thread without another copy.
   const whole = new Uint8Array(new SharedArrayBuffer(slices.reduce((sum, { length }) => sum + length, 0)));
   let at = 0;

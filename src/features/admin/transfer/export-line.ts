@@ -89,7 +89,8 @@ export type ExportLine =
 export function textFrom(bytes: Bytes): Text {
   if (isAscii(bytes)) return bytes;
   const text = textOf(bytes);
-  return bytesOf(text) === bytes ? text : { base64: btoa(bytes) };
+  // Every invalid sequence decodes to U+FFFD.
+  return !text.includes("\uFFFD") || bytesOf(text) === bytes ? text : { base64: btoa(bytes) };
 }
 
 /** Decodes a {@link Text}. Returns `undefined` if it is invalid. */
