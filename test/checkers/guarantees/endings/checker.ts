@@ -4,7 +4,7 @@ import { runnerOf } from "../../runner/runner.ts";
 import { play, type Site } from "./player.ts";
 import { generateProgram, type Program } from "./program.ts";
 
-export const { checkSeeds, findFaults, programsOf } = runnerOf<Program, Set<string>, Site>({
+export const { checkAll, checkSeeds, findFaults, programsOf } = runnerOf<Program, Set<string>, Site>({
   generate: generateProgram,
   play,
   situations: (_, situations) => situations,

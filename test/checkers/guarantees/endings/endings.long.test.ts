@@ -5,7 +5,8 @@ import type * as Api from "../../../../src/index.ts";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
 import { fixedSeeds, randomSeeds } from "../../runner/seeds.ts";
 import { memoryTarget } from "../../runner/target.ts";
-import { checkSeeds, findFaults, programsOf } from "./checker.ts";
+import { checkAll, checkSeeds, findFaults, programsOf } from "./checker.ts";
+import type { Action } from "./program.ts";
 import type { World } from "./rules.ts";
 
 const target = memoryTarget(currentBuild());
@@ -94,17 +95,6 @@ const PLANTED: readonly (readonly [rule: string, fault: string, plant: (world: W
     ),
   ],
   [
-    "erasedDataStaysAway",
-    "an erasure forgets whom it has erased",
-    replacing(
-      "queue",
-      "eraseHistory",
-      ({ database }, erase) =>
-        (subject) =>
-          erase(subject).finally(() => database.sql("DELETE FROM echomq_history WHERE ending = 'erased'")),
-    ),
-  ],
-  [
     "onlyFullBacklogsRefuse",
     "a full backlog refuses nothing",
     (world) => Object.assign(world, { program: { ...world.program, maxBacklogBytes: 3000 } }),
@@ -126,4 +116,23 @@ const PLANTED: readonly (readonly [rule: string, fault: string, plant: (world: W
 it.for(PLANTED)("%s finds that %s", async ([rule, _, plant]) => {
   const site = { ...target, plant };
   expect([...(await findFaults(programsOf(fixedSeeds(200), site), site, [rule])).keys()]).toContain(rule);
+});
+
+// Few random programs erase a job while an archiver holds its snapshot. These erase at each point of its round.
+it("a slow archiver brings erased data back only if the erasure leaves no key", async () => {
+  const opts = { lane: "acme", removeOnComplete: true, removeOnFail: true };
+  const add = (at: number): Action => ({ do: "add", label: `<job ${at}>`, name: "plain", failures: 0, opts });
+  const programs = fixedSeeds(12).map((count) => {
+    const erase = { do: "erase", subject: { lane: "acme" } } as const;
+    const actions: Action[] = [{ do: "start archiver", latencyMs: 150 }, ...fixedSeeds(count).map(add), erase];
+    return { seed: 1, maxBacklogBytes: undefined, actions };
+  });
+  const plant = replacing("queue", "eraseHistory", ({ database }, erase) => async (subject) => {
+    const count = await erase(subject);
+    database.sql("DELETE FROM echomq_history WHERE ending = 'erased'");
+    return count;
+  });
+  await checkAll(programs, target);
+  const rule = "erasedDataStaysAway";
+  expect([...(await findFaults(programs, { ...target, plant }, [rule])).keys()]).toContain(rule);
 });
