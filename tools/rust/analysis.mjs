@@ -2,9 +2,9 @@
 
 import { join, relative } from "node:path";
 import { loweringHost } from "../lowering/lower.ts";
+import { ts } from "../lua/typescript.ts";
 import { declarationOf, isServerCall, primitiveOf } from "./expressions.mjs";
 import { typeReader } from "./types.mjs";
-import { ts } from "../lua/typescript.ts";
 
 const FAILING = new Set(["num", "scaled", "holds"]);
 

@@ -5,10 +5,10 @@
  * translate one to one.
  */
 
+import { ts } from "../lua/typescript.ts";
 import { COMPOUND, ExpressionWriter, isAppend } from "./expressions.mjs";
 import { snake } from "./names.mjs";
 import { BOOL, INT, opt, rustType, TEXT } from "./types.mjs";
-import { ts } from "../lua/typescript.ts";
 
 const K = ts.SyntaxKind;
 

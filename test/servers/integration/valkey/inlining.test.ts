@@ -2,8 +2,11 @@
 
 import { expect, it } from "vitest";
 import { linkScript } from "../../../../src/storage/valkey/call/link-script.ts";
-import { inlined } from "../../../../tools/lua/inline.mjs";
+import * as pass from "../../../../tools/lua/inline.mjs";
 import { ownServer } from "../connection/everyday-use.ts";
+
+type Definitions = Record<string, string>;
+const { inlined } = pass as { inlined: (definitions: Definitions, entries: string[]) => Definitions };
 
 /** `note` appends to a list and returns its value, which shows the order of evaluation. */
 const NOTE = "(a,b)if b==0 then return false end a[#a+1]=b return b end";

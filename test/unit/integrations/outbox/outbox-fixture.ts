@@ -3,6 +3,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { onTestFinished } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import type { SqliteDatabase } from "../../../../src/integrations/outbox/clients.ts";
 import { Outbox, type OutboxJobOptions, outboxMigration } from "../../../../src/integrations/outbox/index.ts";
 import { RelayCore } from "../../../../src/integrations/outbox/relay.ts";
 import { FlowFixture } from "../../features/flow/flow-fixture.ts";
@@ -26,7 +27,7 @@ export function outboxFixture() {
     },
     prepare(text: string) {
       onStatement?.(text);
-      return sqlite.prepare(text);
+      return sqlite.prepare(text) as ReturnType<SqliteDatabase["prepare"]>;
     },
   });
   const jobsOf = (queue: string) => world.queue(queue).getJobs("pending", 0, 999, true);
