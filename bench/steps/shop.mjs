@@ -3,18 +3,22 @@
 import { defineQueue, Queue, typed, Worker } from "../../dist/index.js";
 import { AGENT_STEPS, APPROVAL_MS, AT_ONCE } from "./whole-workflows.mjs";
 
-const shop = defineQueue("shop", {
+const SHOP = {
   workflows: {
     order: { data: typed(), messages: { approve: typed() } },
     agent: { data: typed() },
   },
   lane: (data) => data.tenant,
-});
+};
 
 const undo = () => {};
 
-/** Starts a queue and a worker for `work`, a `WholeWorkflows`, and returns the system that its `run` takes. */
+/**
+ * Starts a queue and a worker for `work`, a `WholeWorkflows`, and returns the system that its `run` takes. The worker's
+ * option `history` turns history on.
+ */
 export function openShop(work, connection, workerOptions = {}) {
+  const shop = defineQueue("shop", { ...SHOP, ...(workerOptions.history && { history: { age: "forever" } }) });
   const handlers = shop.handlers({
     async order({ data: { serial } }, { step }) {
       await step.run("reserve", () => work.act(serial));

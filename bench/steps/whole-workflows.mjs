@@ -70,10 +70,11 @@ export class WholeWorkflows {
     if (this.#steps !== count * STEPS[name]) throw new Error(`${count} of "${name}" ran ${this.#steps} steps`);
   }
 
-  /** Like `run`, and returns this process's CPU time per workflow. */
+  /** Like `run`, and returns the rate and this process's CPU time per workflow, until `system.archived` resolves. */
   async measure(system, { name, count }) {
     const read = startMeter(0);
     await this.run(system, name, count);
+    await system.archived?.();
     return read(count);
   }
 

@@ -1,8 +1,8 @@
-/** Starts a throwaway PostgreSQL server with default settings on a Unix socket, for tests and benchmarks. */
+/** Starts a PostgreSQL server with default settings on a Unix socket, for tests and benchmarks. */
 
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { chownSync, existsSync, mkdtempSync, readdirSync } from "node:fs";
+import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
@@ -35,15 +35,17 @@ function serverUser(): { uid: number; gid: number } | undefined {
   return process.getuid?.() === 0 ? { uid: id("-u"), gid: id("-g") } : undefined;
 }
 
-export async function startPostgres(): Promise<Postgres> {
+/** Its data is deleted when it stops, unless it is in `keptFolder`: an absolute path that any user can reach. */
+export async function startPostgres(keptFolder?: string): Promise<Postgres> {
   const bin = await findBinaries();
-  const folder = mkdtempSync(join(tmpdir(), "echomq-pg-"));
+  const folder = keptFolder ?? mkdtempSync(join(tmpdir(), "echomq-pg-"));
+  mkdirSync(folder, { recursive: true });
   const env = { PATH: `${bin}${delimiter}${process.env.PATH}`, PGDATA: join(folder, "data"), LC_ALL: "C" };
   const user = serverUser();
   const options = { ...user, cwd: "/", env };
   if (user !== undefined) chownSync(folder, user.uid, user.gid);
   // Cleans up when its stdin closes, which also happens if this process is killed.
-  const script = 'read -r _; pg_ctl stop -m immediate; rm -rf "$1"';
+  const script = `read -r _; ${keptFolder === undefined ? 'pg_ctl stop -m immediate; rm -rf "$1"' : "pg_ctl stop"}`;
   const watcher = spawn("sh", ["-c", script, "watch", folder], {
     ...options,
     detached: true,
@@ -55,7 +57,8 @@ export async function startPostgres(): Promise<Postgres> {
     await once(watcher, "exit");
   };
   try {
-    await exec("initdb", ["-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-sync"], options);
+    if (!existsSync(env.PGDATA))
+      await exec("initdb", ["-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-sync"], options);
     await start();
   } catch (error) {
     await stop();
