@@ -17,6 +17,7 @@
 
 import { BULK_ROWS } from "./row/bulk.mjs";
 import { FLOW_ROWS } from "./row/flow.mjs";
+import { HISTORY_ROWS } from "./row/history.mjs";
 import { JOB_ROWS } from "./row/job.mjs";
 import { LANE_ROWS } from "./row/lane.mjs";
 import { LISTING_ROWS } from "./row/listing.mjs";
@@ -49,6 +50,7 @@ export const ROWS = Object.entries<RowSource>({
   ...WORKER_ROWS,
   ...STREAM_ROWS,
   ...OUTBOX_ROWS,
+  ...HISTORY_ROWS,
 }).map(([name, row]) => ({
   ...USUAL,
   ...row,
