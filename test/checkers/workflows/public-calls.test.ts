@@ -15,6 +15,7 @@ const ONLY_IN_GUARANTEES = {
   "It is the bulk form of `send`, with the same code": "sendToJobs",
   "They delete jobs without their undos, as `remove` does": "removeJobs removeFlow clean drain setRetention",
   "Only the application knows which data fits its stored steps": "updateData",
+  "It changes history, and no job in the queue": "eraseHistory",
 };
 
 const UNCHECKED = {
@@ -23,7 +24,7 @@ const UNCHECKED = {
     toJSON`,
   "They concern the client object": "constructor waitUntilReady on once off onFlowAdded",
   "They change a setting, and no job": `pauseWorker resumeWorker keepEvents limit rate maxWaiting weight ordered
-    syncJobSchedulers removeJobScheduler skipJobScheduler pauseJobScheduler resumeJobScheduler`,
+    syncJobSchedulers removeJobScheduler skipJobScheduler pauseJobScheduler resumeJobScheduler setHistory`,
   "They store something for display": "updateProgress log",
   "It asks for the duplicate that the rules forbid": "removeDeduplicationKey",
   "It leaves nothing to judge": "obliterate",

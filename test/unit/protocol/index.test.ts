@@ -3,6 +3,12 @@
 import { describe, expect, it } from "vitest";
 import * as protocol from "../../../src/protocol/index.ts";
 
+const SNAPSHOT_PARTS = "logs dependencies processed failed unsuccessful children parents steps sent states".split(" ");
+const SNAPSHOT_KEYS = ["past:job:<n>", "past:stage:<n>"].flatMap((key) => [
+  key,
+  ...SNAPSHOT_PARTS.map((part) => `${key}:${part}`),
+]);
+
 const KEY_TYPES = `gindex:<part> halts
   permits permits:waiting permits:deferred permits:lanes permits:usage limited limited:<part>
   pending active schedule dead completed job:<id> job:<id>:logs job:<id>:lock job:<id>:dependencies
@@ -13,7 +19,8 @@ const KEY_TYPES = `gindex:<part> halts
   cron:<name> flow:outbox flow:outbox:bad stream:<name> stream:<name>:archived workers metrics:completed metrics:failed
   metrics:<which>:data metrics:<which>:minutes listeners events expiry results tokens control ttl deadlines blocked
   awaiting job:<id>:children job:<id>:states metrics:<which>:points readers series series:records
-  job:<id>:output job:<id>:watch watch:<id> action:<name>`;
+  job:<id>:output job:<id>:watch watch:<id> action:<name> past:state past:behind past:waiting past:names
+  ${SNAPSHOT_KEYS.join(" ")}`;
 
 const words = (text: string) => text.split(/\s+/);
 
