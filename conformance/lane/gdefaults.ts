@@ -27,6 +27,25 @@ export const gdefaultsScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "default_without_copy",
+    contract: "With `tenancy` 2, a full lane without a stored limit is counted, and returns when it may run a job.",
+    async run(t) {
+      const scene = new TenantScene(t);
+      await scene.set({ lanes: { concurrency: 1 } });
+      await scene.add(...times(3, "a"), ...times(3, "b"), ...times(3, "c"));
+      const [a, b] = await scene.turn(9);
+      await t.command("HSET", t.key("meta"), "tenancy", "2");
+      await t.command("DEL", t.key("glimit"), t.key("ginherited"));
+      same(await t.engine.act("COUNTS", [t.base, t.key("pending")], ["lanes"]), [0, 6], "the waiting jobs");
+      await scene.set({ maxWaiting: 100 });
+      same(await t.command("ZSCORE", t.key("gindex:depths"), "{total}"), "6", "the index's total");
+      same(await scene.lanesOf(9, ...scene.done(a)), ["a"], "the claim after a completion");
+      same(await scene.lanesOf(9, "b", "1", b?.id ?? "", "1"), ["b"], "the claim after a requeue");
+      await scene.set({ lanes: { concurrency: 2 } });
+      same((await scene.lanesOf(9)).sort(), ["a", "b", "c"], "the claim under a higher default");
+    },
+  },
+  {
     name: "default_emptied",
     contract: "A full lane without waiting jobs stores no limit, and its next job still waits for the slot.",
     async run(t) {

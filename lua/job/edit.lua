@@ -71,7 +71,8 @@ function(a,b,c,d)local e=a[2].."job:"..b local f=s[8](S("HGET",e,"delay"),0)loca
 function(a,b)if b then s[36](a,{b},1)else S("ZCARD",a.."pending")end end,
 function(a,b,c)if c then s[37](a,c,b)else S("ZREM",a.."pending",b)end end,
 function(a,b,c)if S("ZREM",a..b,c)==1 and b=="dead"then S("ZREM",a.."gindex:cancelled",c)end end,
-function(a,b)local c=S("HINCRBY",a.."gactive",b,-1)if c<=0 then S("HDEL",a.."gactive",b)end local d=S("HGET",a.."glimit",b)if not d then return end local e=tonumber(d)if c>=e or c+1<e then return end;s[70](a,b)if S("ZCARD",a.."g:"..b..":pending")==0 then return end if S("SISMEMBER",a.."paused",b)==1 or S("ZSCORE",a.."rest",b)then return end;s[35](a,b,S("LLEN",a.."ring"))end,
+function(a,b)local c=S("HINCRBY",a.."gactive",b,-1)if c<=0 then S("HDEL",a.."gactive",b)end local d=S("HGET",a.."glimit",b)if d and c>=tonumber(d)then return end if d and c+1>=tonumber(d)then s[70](a,b)elseif (
+function(a,b)local c=redis.pcall("HGET",a,b)return type(c)=="string"and c or""end)(a.."meta","tenancy")~="2"or#S("LPOS",a.."ring",b,"COUNT",2)~=0 then return end if S("ZCARD",a.."g:"..b..":pending")==0 then return end if S("SISMEMBER",a.."paused",b)==1 or S("ZSCORE",a.."rest",b)then return end;s[35](a,b,S("LLEN",a.."ring"))end,
 function(a,b)local c=S("ZRANGE",a.."schedule",0,0)if(#c>0 and c[1]or"")==b then s[38](a)end end,
 function(a,b,c)if S("DEL",a,b,a..":logs",a..":lock",a..":dependencies",a..":processed",a..":failed",a..":unsuccessful",a..":children",a..":parents")>1 and c then S("DEL",a..":steps",a..":sent",a..":states")end end,
 function(a,b)return s[41](a,b)and not S("ZSCORE",a.."rest",b)end,

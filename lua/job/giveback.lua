@@ -12,8 +12,9 @@ function(a,b,c)local d=#b if d==0 then return end local e={nil,nil,nil,nil}S("LL
 function(a,b,c)local d=S("HMGET",a.."job:"..b,"watch","output","alias")local e=d[1]if not e then return d[2]and d end S("PUBLISH",a.."watch:"..b,"s "..string.format("%.0f",s[11](e,0)+1).." "..c)return d end)(h,b,"pending");(
 function(a,b,c)local d=c[4]local e=a.."job:"..b;(
 function(a,b,c)if c[2]=="active"then c=c[4]S("ZREM",a.."active",b)if c then (
-function(a,b)local c=S("HINCRBY",a.."gactive",b,-1)if c<=0 then S("HDEL",a.."gactive",b)end local d=S("HGET",a.."glimit",b)if not d then return end local e=tonumber(d)if c>=e or c+1<e then return end;(
-function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end)(a,b)if S("ZCARD",a.."g:"..b..":pending")==0 then return end if S("SISMEMBER",a.."paused",b)==1 or S("ZSCORE",a.."rest",b)then return end;s[8](a,b,S("LLEN",a.."ring"))end)(a,c)end else (
+function(a,b)local c=S("HINCRBY",a.."gactive",b,-1)if c<=0 then S("HDEL",a.."gactive",b)end local d=S("HGET",a.."glimit",b)if d and c>=tonumber(d)then return end if d and c+1>=tonumber(d)then (
+function(a,b)local c=S("HGET",a.."ginherited",b)if not c then return end c=c==S("HGET",a.."glimit",b)if pcall(S,"HDEL",a.."ginherited",b)and c then S("HDEL",a.."glimit",b)end end)(a,b)elseif (
+function(a,b)local c=redis.pcall("HGET",a,b)return type(c)=="string"and c or""end)(a.."meta","tenancy")~="2"or#S("LPOS",a.."ring",b,"COUNT",2)~=0 then return end if S("ZCARD",a.."g:"..b..":pending")==0 then return end if S("SISMEMBER",a.."paused",b)==1 or S("ZSCORE",a.."rest",b)then return end;s[8](a,b,S("LLEN",a.."ring"))end)(a,c)end else (
 function(a,b,c)(
 function(a,b,c)if c then (
 function(a,b,c)local d=a.."g:"..b..":pending"if S("ZREM",d,c)==0 then return 0 end if S("ZCARD",d)>0 then if s[10](a)then s[13](a,b)end return 1 end if s[10](a)then s[14](a,b)if s[25](a,b)then return 1 end end if s[9](a,b)then (

@@ -90,7 +90,8 @@ function(a)if a>=194 and a<=223 then return 1,128,191 end if a==224 then return 
 function(a)local b={["\8"]="\\b",["\9"]="\\t",["\10"]="\\n",["\12"]="\\f",["\13"]="\\r",['"']='\\"',["\\"]="\\\\"}local c=string.gsub(a,'[%z\1-\31"\\]',function(d)return b[d]or string.format("\\u%04x",string.byte(d))end)return c end)(table.concat(d)..string.sub(a,b))..'"'end,
 function(a)if a[4]<=0 then return 9007199254740991 end return a[4]==9007199254740990 and 10000 or a[4]end,
 function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and string.sub(a,1,9)=="echomq:3."end,
-function(a,b)local c=S("HINCRBY",a.."gactive",b,-1)if c<=0 then S("HDEL",a.."gactive",b)end local d=S("HGET",a.."glimit",b)if not d then return end local e=tonumber(d)if c>=e or c+1<e then return end;s[123](a,b)if S("ZCARD",a.."g:"..b..":pending")==0 then return end if S("SISMEMBER",a.."paused",b)==1 or S("ZSCORE",a.."rest",b)then return end;s[55](a,b,S("LLEN",a.."ring"))end,
+function(a,b)local c=S("HINCRBY",a.."gactive",b,-1)if c<=0 then S("HDEL",a.."gactive",b)end local d=S("HGET",a.."glimit",b)if d and c>=tonumber(d)then return end if d and c+1>=tonumber(d)then s[123](a,b)elseif (
+function(a,b)local c=redis.pcall("HGET",a,b)return type(c)=="string"and c or""end)(a.."meta","tenancy")~="2"or#S("LPOS",a.."ring",b,"COUNT",2)~=0 then return end if S("ZCARD",a.."g:"..b..":pending")==0 then return end if S("SISMEMBER",a.."paused",b)==1 or S("ZSCORE",a.."rest",b)then return end;s[55](a,b,S("LLEN",a.."ring"))end,
 function(a,b,c)if c then s[56](a,c,b)else S("ZREM",a.."pending",b)end end,
 function(a,b,c)if c<1024 then S("RPUSH",a.."ring",b)else s[95](a,{b},0)end end,
 function(a,b,c)local d=a.."g:"..b..":pending"if S("ZREM",d,c)==0 then return 0 end if S("ZCARD",d)>0 then if s[57](a)then s[97](a,b)end return 1 end if s[57](a)then s[121](a,b)if s[124](a,b)then return 1 end end if s[58](a,b)then s[100](a,b,1)end return 1 end,

@@ -1090,7 +1090,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "ttl",
     "wake",
   ],
-  GDEFAULTS: ["gcap", "ginherited", "glimit", "meta", "paused", "rest", "ring"],
+  GDEFAULTS: ["gactive", "gcap", "ginherited", "glimit", "meta", "paused", "rest", "ring"],
   GDRAIN: [
     "active",
     "awaiting",
@@ -1126,6 +1126,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   GENQUEUE: [],
   GINDEX: [
+    "gactive",
     "gbackoff",
     "gcap",
     "gexempt",
@@ -1551,7 +1552,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   RESCHEDULE: ["schedule", "ttl", "wake"],
   WPAUSE: ["control", "workers"],
-  COUNTS: ["glimit", "metrics:completed", "metrics:failed", "paused", "rest", "ring"],
+  COUNTS: ["gactive", "glimit", "meta", "metrics:completed", "metrics:failed", "paused", "rest", "ring"],
   EXAMINE: [
     "active",
     "awaiting",

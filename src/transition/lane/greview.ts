@@ -8,6 +8,7 @@ import { checkGreview } from "../check/lane/greview.generated.ts";
 import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
 import { GREVIEW_ARG, GREVIEW_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { omitsCopies } from "../store/lanes/inherited-limits.ts";
 import { readLanes } from "../store/lanes/lane.ts";
 import { isListedAsHeld, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
 import { scanLanes } from "../store/lanes/lane-scan.ts";
@@ -25,9 +26,13 @@ import { beginChange, endChange, noteClaimable } from "../store/states/change.ts
 /** Cooldowns examined per call. */
 const PAGE = 100;
 
+/** Added to the cursor of `gactive`, which is scanned second if full lanes may have no copy of their limit. */
+const BUSY_CURSOR = 1000000000000;
+
 /** Deletes a page of inherited limits. Returns the next cursor, or -1 after the last page. */
-function reviewLimits(s: Server, base: Bytes, cursor: Bytes): number {
-  const page = scanLanes(s, base, "ginherited", cursor);
+function reviewLimits(s: Server, base: Bytes, cursor: number): number {
+  const start = cursor < BUSY_CURSOR ? 0 : BUSY_CURSOR;
+  const page = scanLanes(s, base, start === 0 ? "ginherited" : "gactive", s.text(cursor - start));
   readLanes(s, base, page.lanes, 1);
   typeCheckHeldLanes(s, base);
   for (const lane of page.lanes) {
@@ -35,7 +40,8 @@ function reviewLimits(s: Server, base: Bytes, cursor: Bytes): number {
     // A hold ends with the ordering.
     if (isListedAsHeld(s, base, lane)) verifyHold(s, base, lane);
   }
-  return page.cursor === "0" ? -1 : s.num(page.cursor);
+  if (page.cursor !== "0") return start + s.num(page.cursor);
+  return start === 0 && omitsCopies(s, base) ? BUSY_CURSOR : -1;
 }
 
 /** Ends a page of the cooldowns that the default rate caused. The cursor counts those that stay. */
@@ -71,7 +77,7 @@ export function greview(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const change = beginChange(s, base);
   const part = args[GREVIEW_ARG.part];
   let next = -1;
-  if (part === "limits") next = reviewLimits(s, base, args[GREVIEW_ARG.cursor]);
+  if (part === "limits") next = reviewLimits(s, base, s.num(args[GREVIEW_ARG.cursor]));
   else if (part === "rates") next = reviewRates(s, base, s.num(args[GREVIEW_ARG.cursor]));
   else endBackoff(s, base, args.length > GREVIEW_ARG.group ? args[GREVIEW_ARG.group] : "");
   noteClaimable(change);

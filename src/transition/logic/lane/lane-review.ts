@@ -4,17 +4,21 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { dropInheritedLimit, hasInheritedLimit } from "../../store/lanes/inherited-limits.ts";
+import { dropInheritedLimit, hasInheritedLimit, mayLackCopy } from "../../store/lanes/inherited-limits.ts";
 import { isServable } from "../../store/lanes/lane.ts";
+import { reopenLane } from "../../store/lanes/lane-hold.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../../store/lanes/lane-settings.ts";
 import { isInOverflow } from "../../store/lanes/overflow.ts";
 import { joinRing, leaveRing, offerLane } from "../../store/lanes/ring.ts";
 import { clearBackoff, clearCooldown } from "../../store/limits/cooldowns.ts";
 
-/** Deletes a lane's inherited limit, if it has one. @cold */
+/** Deletes a lane's inherited limit, if it has one, and reopens the lane. @cold */
 export function reviewLimit(s: Server, base: Bytes, lane: Bytes): void {
-  if (!hasInheritedLimit(s, base, lane)) return;
+  if (!hasInheritedLimit(s, base, lane)) {
+    if (mayLackCopy(s, base, lane)) reopenLane(s, base, lane);
+    return;
+  }
   const waits = laneDepth(s, base, lane) > 0;
   // Below its limit, the lane is on the ring unless a suspended job holds it.
   if (waits && isUnderLimit(s, base, lane)) leaveRing(s, base, lane, 0);

@@ -6,12 +6,29 @@
  *
  * An emptied lane needs no copy. Its next job puts it on the ring, and a claim that finds it still full copies then.
  * The same goes for a lane that moves to the tail of a long ring, because its job usually ends before its next turn.
+ *
+ * A later release may omit the copy for a lane that is in `gactive`, after it has marked the queue. Only there does the
+ * end of a job search the ring for its lane. A lane that returns too early is safe, because a claim checks it.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { inheritedLimitsKey, laneLimitsKey } from "../keys.ts";
+import { inheritedLimitsKey, laneLimitsKey, metaKey } from "../keys.ts";
 import { clearLaneLimit, hasLaneLimit, LANE_SETTINGS_MAX, storedLaneLimit, writeLaneLimit } from "./lane-settings.ts";
+import { ringPlaces } from "./ring.ts";
+
+/** The value of `tenancy` in `meta` that marks a queue whose full lanes may have no copy. */
+export const OMITS_COPIES = "2";
+
+/** Whether the queue has that mark. A damaged `meta` does not raise, so this may follow a write. */
+export function omitsCopies(s: Server, base: Bytes): boolean {
+  return s.peek(metaKey(base), "tenancy") === OMITS_COPIES;
+}
+
+/** Whether a lane may have left the ring at the default limit without a copy. */
+export function mayLackCopy(s: Server, base: Bytes, lane: Bytes): boolean {
+  return omitsCopies(s, base) && ringPlaces(s, base, lane) === 0;
+}
 
 /** Copies the default limit to a lane. `hasWritten`: this call has already written something. @cold */
 export function inheritLimit(s: Server, base: Bytes, lane: Bytes, limit: number, hasWritten: boolean): void {

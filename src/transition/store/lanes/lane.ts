@@ -3,7 +3,7 @@
  *
  * Invariant: a lane is on `ring` or in its overflow when it has waiting jobs, is under its limit, and is neither paused
  * nor rate-limited (limits/cooldowns.ts). Each step updates the ring only when it changes that condition, so
- * membership never needs a search.
+ * membership needs no search, unless a later release shares the queue (inherited-limits.ts).
  *
  * An ordered lane has limit 1. A started job counts as active while it waits for a retry, then returns to the front, so
  * no job overtakes it.
@@ -15,7 +15,7 @@ import { laneKey } from "../keys.ts";
 import { countThrottled, isThrottled } from "../limits/cooldowns.ts";
 import { hasSetting } from "../settings.ts";
 import { addActiveInLane, clearActiveCount, countActiveInLane, storedActiveCount } from "./active-counts.ts";
-import { dropInheritedLimit } from "./inherited-limits.ts";
+import { dropInheritedLimit, mayLackCopy } from "./inherited-limits.ts";
 import { inheritsOrder } from "./lane-defaults.ts";
 import { hasLaneIndex, laneChanged, unindexLane } from "./lane-index.ts";
 import { laneDepth } from "./lane-jobs.ts";
@@ -100,10 +100,9 @@ export function releaseLane(s: Server, base: Bytes, lane: Bytes): void {
   const active = addActiveInLane(s, base, lane, -1);
   if (active <= 0) clearActiveCount(s, base, lane);
   const limit = storedLaneLimit(s, base, lane);
-  if (limit === false) return;
-  const ceiling = s.num(limit);
-  if (active >= ceiling || active + 1 < ceiling) return;
-  dropInheritedLimit(s, base, lane);
+  if (limit !== false && active >= s.num(limit)) return;
+  if (limit !== false && active + 1 >= s.num(limit)) dropInheritedLimit(s, base, lane);
+  else if (!mayLackCopy(s, base, lane)) return;
   if (laneDepth(s, base, lane) === 0) return;
   if (isLanePaused(s, base, lane) || isThrottled(s, base, lane)) return;
   joinRing(s, base, lane);

@@ -4,9 +4,13 @@ import { expect, it } from "vitest";
 import { type Added, claimScene, EXCLUSIVE } from "../claim-scene.ts";
 
 /** `a1` waits for the children `a8` and `a9`, which are behind `a2` in its ordered lane. `a8` gets the options. */
-async function heldLane({ priority = 0, ttl = 9000 } = {}) {
+async function heldLane({ priority = 0, ttl = 9000, omitsCopy = false } = {}) {
   const q = await claimScene({ lanes: { ordered: true } }, "a1 a2");
   await q.claim();
+  if (omitsCopy) {
+    await q.command("HSET", "meta", "tenancy", "2");
+    for (const key of ["glimit", "ginherited"]) await q.command("DEL", key);
+  }
   for (const child of ["a8", "a9"])
     await q.act("EXPECT", {
       ...q.leased("a1"),
@@ -115,6 +119,13 @@ it("a parent whose wait times out runs while its child sleeps", async () => {
   const { q, markChildren } = await heldLane();
   await markChildren();
   await q.sleep(await q.claim(), 8000);
+  q.clock.shift(5000);
+  expect(await q.claim()).toBe("a1");
+});
+
+it("a full lane without a copy of its limit gets one when it is held, and opens when the hold ends", async () => {
+  const { q } = await heldLane({ omitsCopy: true });
+  expect([await q.claim(), await q.command("HKEYS", "glimit")]).toEqual(["", ["a"]]);
   q.clock.shift(5000);
   expect(await q.claim()).toBe("a1");
 });
