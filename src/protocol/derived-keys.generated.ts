@@ -1561,6 +1561,8 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "expiry",
     "gactive",
     "gbackoff",
+    "gexempt",
+    "gheld",
     "glimit",
     "gordered",
     "gweight",

@@ -4338,6 +4338,8 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "g:<group>:pending",
       "gactive",
       "gbackoff",
+      "gexempt",
+      "gheld",
       "gindex:<part>",
       "glimit",
       "gordered",

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"05975b99bc508b05"
+REVISION = b"f3bae638f8afed9a"

@@ -1,13 +1,21 @@
 /**
  * Lists lanes that may have waiting jobs.
  *
- * Such a lane is on the ring, in `rest`, or has a pause or limit (ordered lanes do), so no index is needed.
+ * Such a lane is on the ring, in `rest`, or has a pause, a limit or an active job, so no index is needed.
  * Deduplicating the names takes memory per lane.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { laneLimitsKey, pausedLanesKey, ratesKey, restKey, ringKey } from "../../transition/store/keys.ts";
+import {
+  activeCountsKey,
+  laneLimitsKey,
+  pausedLanesKey,
+  ratesKey,
+  restKey,
+  ringKey,
+} from "../../transition/store/keys.ts";
+import { OMITS_COPIES } from "../../transition/store/lanes/inherited-limits.ts";
 import { bytesReply, listOf } from "./command-reply.ts";
 import { memberPages } from "./id-page.ts";
 import { namePages } from "./key-pages.ts";
@@ -27,6 +35,13 @@ export async function* ratedLanePages(engine: Engine, keys: QueueKeys): AsyncGen
   for await (const fields of namePages(engine, ratesKey(keys.base), "hash")) {
     yield fields.filter((field) => field.startsWith("m") && field.length > 1).map((field) => field.slice(1));
   }
+}
+
+/** Pages through the lanes with a stored limit, and those that a later release may have left full without one. */
+export async function* limitedLanePages(engine: Engine, { base, meta }: QueueKeys): AsyncGenerator<Bytes[]> {
+  yield* namePages(engine, laneLimitsKey(base), "hash");
+  const tenancy = await engine.command(["HGET", meta, "tenancy"]);
+  if (tenancy === OMITS_COPIES) yield* namePages(engine, activeCountsKey(base), "hash");
 }
 
 /** Yields distinct lane names in pages of up to about 1000. A lane that workers serve meanwhile may be missed. */
@@ -68,7 +83,7 @@ async function* listedLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator
 /** The lanes that have a pause or a limit of their own, wherever they are. */
 async function* configuredLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
   yield* namePages(engine, pausedLanesKey(keys.base), "set");
-  yield* namePages(engine, laneLimitsKey(keys.base), "hash");
+  yield* limitedLanePages(engine, keys);
   yield* ratedLanePages(engine, keys);
 }
 

@@ -6,6 +6,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import {
+  activeCountsKey,
   laneDepthsKey,
   laneKey,
   laneLimitsKey,
@@ -17,6 +18,7 @@ import {
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { readEach } from "../command/job-place.ts";
 import { firstNames, namePages } from "../command/key-pages.ts";
+import { limitedLanePages } from "../command/lane-names.ts";
 import { type ReadyTime, readOldestReadyJob } from "../command/ready-time.ts";
 import { readOldestLimitedJobs } from "../permits/limiter-lines.ts";
 import { ageMsOf, type QueueCheck, readEntries } from "./queue-check.ts";
@@ -42,7 +44,7 @@ export async function* overdueJobs(check: QueueCheck): AsyncGenerator<Pick<Ready
   const { engine, keys, now, maxWaitMs } = check;
   const { base } = keys;
   const sets = [keys.pending, keys.schedule, ringKey(base), laneLimitsKey(base), restKey(base), linesKey(base)];
-  if ((await engine.command(["EXISTS", ...sets, pausedLanesKey(base)])) === 0) return;
+  if ((await engine.command(["EXISTS", ...sets, pausedLanesKey(base), activeCountsKey(base)])) === 0) return;
   let commands = 0;
   const counting: Pick<Engine, "command"> = {
     command(parts) {
@@ -93,7 +95,7 @@ async function readLanes(check: QueueCheck): Promise<Bytes[]> {
     const deepest = await read("ZRANGE", laneDepthsKey(base), "0", String(RING_SAMPLE + INDEX_STATE_MEMBERS), "REV");
     ring = [ring, deepest].flatMap((names) => names.filter(isLane).slice(0, RING_SAMPLE));
   }
-  const limited = await firstNames(namePages(engine, laneLimitsKey(base), "hash"), LANES_MAX);
+  const limited = await firstNames(limitedLanePages(engine, check.keys), LANES_MAX);
   const paused = await readPausedLanes(check);
   return [...new Set([...ring, ...limited, ...resting, ...paused])].filter(isLane).slice(0, LANES_MAX);
 }

@@ -148,6 +148,25 @@ describe("a full lane without a copy of its limit", () => {
     expect(listed).toMatchObject(expected);
   });
 
+  it("has its waiting jobs listed, and reported when they are overdue", async () => {
+    const { queue, clock } = await fullLanes();
+    expect(await queue.getJobs("pending")).toHaveLength(6);
+    await clock.advance(600);
+    expect((await queue.getProblems({ maxWait: 500 })).map(({ code }) => code)).toContain("long_wait");
+  });
+
+  it("is drained", async () => {
+    const { engine } = await fullLanes();
+    expect(await engine.act("DRAIN", [`${BASE}pending`, BASE], ["100", "1"])).toBe(6);
+  });
+
+  it("is no fault to the doctor, unless it is below the default limit", async () => {
+    const { queue, command } = await fullLanes({ concurrency: 1 });
+    expect((await queue.doctor()).findings).toEqual([]);
+    await command("HSET", "meta", "lane_concurrency", "2");
+    expect((await queue.doctor()).findings.map(({ code }) => code)).toEqual(["lane-ring", "lane-ring"]);
+  });
+
   it.each([2, 1001])("is counted among %i lanes", async (laneCount) => {
     const { queue } = await fullLanes({ ordered: true }, laneCount);
     expect(await queue.getJobCounts("lanes")).toEqual({ lanes: 3 * laneCount });
