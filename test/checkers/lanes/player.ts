@@ -139,7 +139,7 @@ export async function play(program: Program, release: Build, prefetch?: number):
     pause: (lane) => queue.lane(lane).pause(),
     drain: (lane) => queue.lane(lane).drain(),
     "drain queue": () => queue.drain({ lanes: false }),
-    "released drain": () => releasedQueue.drain(),
+    "released drain": () => releasedQueue.drain({ lanes: false }),
     limit: (lane) => queue.lane(lane).limit(LIMIT),
     order: (lane) => queue.lane(lane).ordered(true),
     rate: (lane) => queue.lane(lane).rate({ max: 100, duration: 1000 }),
