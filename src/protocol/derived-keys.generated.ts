@@ -1181,7 +1181,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "ttl",
     "wake",
   ],
-  GDEFAULTS: ["gcap", "ginherited", "glimit", "meta", "paused", "rest", "ring"],
+  GDEFAULTS: ["gactive", "gcap", "ginherited", "glimit", "meta", "paused", "rest", "ring"],
   GDRAIN: [
     "active",
     "awaiting",
@@ -1221,6 +1221,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   GENQUEUE: [],
   GINDEX: [
+    "gactive",
     "gbackoff",
     "gcap",
     "gexempt",
@@ -1703,7 +1704,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   RESCHEDULE: ["schedule", "ttl", "wake"],
   WPAUSE: ["control", "workers"],
-  COUNTS: ["glimit", "metrics:completed", "metrics:failed", "paused", "rest", "ring"],
+  COUNTS: ["gactive", "glimit", "meta", "metrics:completed", "metrics:failed", "paused", "rest", "ring"],
   EXAMINE: [
     "active",
     "awaiting",
@@ -1712,6 +1713,8 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "expiry",
     "gactive",
     "gbackoff",
+    "gexempt",
+    "gheld",
     "glimit",
     "gordered",
     "gweight",
