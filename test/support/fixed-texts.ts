@@ -1,4 +1,4 @@
-/** The texts that EchoMQ itself stores as an error or a reason. */
+/** The texts that EchoMQ itself stores as an error or a reason, and reports that state a cause. */
 
 import * as shared from "../../src/protocol/shared-values.ts";
 
@@ -10,6 +10,8 @@ export const FIXED_TEXTS = [
   shared.DEADLINE_REASON,
   shared.CALL_DEADLINE_REASON,
   shared.NO_REASON,
+  `${shared.CAUSE_MARK}craboom`,
+  `${shared.CAUSE_MARK}reqboom`,
   shared.CLEAN_UP_FAILED_PREFIX + shared.CRASHED_ERROR,
   `${shared.CLEAN_UP_FAILED_PREFIX}a\nThe job ended because of: ${shared.CRASHED_ERROR}`,
 ];

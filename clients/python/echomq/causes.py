@@ -12,6 +12,8 @@ TRIES_FIELDS = ("tries_until", "last_error")
 TRIES_LINE = b"\n    at called job (tries stop "
 """Releases up to 0.12.0 end a called job's error with this, a time in ISO form, and a parenthesis."""
 TRIES_LINE_BYTES = 56
+CAUSE_MARK = b"\0cause:"
+"""Starts an outcome's error that states its cause. Three letters of the cause follow."""
 
 
 def cause_in_text(text: bytes) -> str | None:
@@ -23,6 +25,14 @@ def cause_in_text(text: bytes) -> str | None:
         b"its deadline has passed": "call_deadline",
         b"no reason was given": "requested",
     }.get(text)
+
+
+def read_report(report: bytes) -> tuple[bytes, bool]:
+    """Returns the error of a dead job's outcome, and whether its cause is `requested`."""
+    if not report.startswith(CAUSE_MARK):
+        return report, cause_in_text(report) == "requested"
+    stated = report.removeprefix(CAUSE_MARK)
+    return stated[3:], stated[:3] == b"req"
 
 
 def stop_cause(reason: bytes | None, record: bytes | None, withdrawn: bytes | None) -> str | None:

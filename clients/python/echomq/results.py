@@ -9,7 +9,7 @@ from typing import Any
 from valkey.exceptions import ValkeyError
 
 from . import trouble
-from .causes import STOP_FIELDS, cause_in_text, stop_cause
+from .causes import STOP_FIELDS, read_report, stop_cause
 from .connection import Call, Connection
 from .errors import EchoMQError
 from .options import milliseconds
@@ -76,8 +76,9 @@ class ResultWait:
             if kind in (b"c", b"r"):
                 self.outcome.set_result(decode(body) if body else None)
             elif kind == b"k":
-                fate = "was cancelled" if self._was_cancelled(connection, body) else "is dead"
-                raise EchoMQError("job_failed", f"Job {self._job_id} {fate}: {body.decode(errors='replace')}")
+                text, is_requested = read_report(body)
+                fate = "was cancelled" if self._was_cancelled(connection, is_requested) else "is dead"
+                raise EchoMQError("job_failed", f"Job {self._job_id} {fate}: {text.decode(errors='replace')}")
             elif kind == b"l":
                 message = f"The result of job {self._job_id} is above 1 MiB: retain the job"
                 raise EchoMQError("result_too_large", message)
@@ -101,13 +102,13 @@ class ResultWait:
                 message += f". Its last error: {error.decode(errors='replace')}"
         return EchoMQError("result_timeout", message)
 
-    def _was_cancelled(self, connection: Connection, error: bytes) -> bool:
-        """Of a job that is deleted or cannot be read, only the error is known."""
+    def _was_cancelled(self, connection: Connection, is_requested: bool) -> bool:
+        """Of a job that is deleted or cannot be read, only the outcome's cause is known."""
         with suppress(ValkeyError):
             state, *fields = connection.send("HMGET", f"{connection.prefix}job:{self._target}", "state", *STOP_FIELDS)
             if state == b"dead":
                 return stop_cause(*fields) not in (None, "deadline")
-        return cause_in_text(error) == "requested"
+        return is_requested
 
 
 def poll_together(connection: Connection, waits: list[ResultWait]) -> None:

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"43d451379ccaf18a"
+REVISION = b"299bc4d9865c1dd1"

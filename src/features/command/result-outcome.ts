@@ -3,17 +3,18 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
+import { reportedCause, reportedError } from "../../transition/store/facts.ts";
 import { unexpected } from "./command-reply.ts";
 import type { ResultReply } from "./reply/job/result.generated.ts";
 
 /**
  * A job's outcome. `too-large`: completed, but its result exceeded 1 MiB and was not kept. `absent`: neither the job
- * nor an outcome exists.
+ * nor an outcome exists. `isRequested`: the job, or a child that it required, was cancelled without a reason.
  */
 export type Outcome =
   | { readonly kind: "completed"; readonly result: Bytes | undefined }
   | { readonly kind: "too-large" }
-  | { readonly kind: "dead"; readonly error: Bytes }
+  | { readonly kind: "dead"; readonly error: Bytes; readonly isRequested?: true }
   | { readonly kind: "absent" };
 
 /** Returns the outcome in a reply of `RESULT` or `OWATCH`, or `undefined` for an unfinished job. */
@@ -51,8 +52,10 @@ export function decodeOutcome(outcome: Bytes): Outcome | undefined {
       return { kind: "completed", result: outcome.slice(1) };
     case "l":
       return { kind: "too-large" };
-    case "k":
-      return { kind: "dead", error: outcome.slice(1) };
+    case "k": {
+      const dead = { kind: "dead", error: reportedError(outcome.slice(1)) } as const;
+      return reportedCause(outcome.slice(1)) === "requested" ? { ...dead, isRequested: true } : dead;
+    }
     default:
       throw unexpected(outcome);
   }

@@ -35,21 +35,16 @@ export async function readDeathReason(engine: Engine, job: JobPlace): Promise<De
   return deathReasonOf(new Map(FIELDS.map((field, at) => [field, values[at]])));
 }
 
-/** Whether a child's report to its parent, or a journal's `dying`, is of a crash. These records have only a text. */
-export function reportsCrash(text: string | undefined): boolean {
-  return causeInText(text ?? "") === "crashed";
-}
-
 /** How long the read may delay the news of the death. */
 const READ_MS_MAX = 500;
 
 /**
  * Tells a cancellation from a failure, which the outcome of a dead job does not. Never rejects. Of a job that is
- * deleted or cannot be read, only the error is known.
+ * deleted or cannot be read, only its outcome's `isRequested` is known.
  */
-export async function wasCancelled(engine: Engine, job: JobPlace, error: string): Promise<boolean> {
+export async function wasCancelled(engine: Engine, job: JobPlace, isRequested = false): Promise<boolean> {
   const reading = readMarks(engine, job).catch(() => undefined);
   const marks = (await beforeTimeout(engine.ports.clock, reading, READ_MS_MAX)) ? await reading : undefined;
-  if (marks?.state !== "dead") return causeInText(error) === "requested";
+  if (marks?.state !== "dead") return isRequested;
   return marks.stopCause !== undefined && marks.stopCause !== "deadline";
 }

@@ -139,7 +139,7 @@ export class JobWatches {
     const last = events.at(-1);
     if (last?.type !== "dead") return events;
     Object.assign(last, { error: this.#options.codec.texts.open(last.error) });
-    if (await wasCancelled(engine, { id, queueName }, last.error)) Object.assign(last, { cancelled: true });
+    if (await wasCancelled(engine, { id, queueName }, job.isDeathRequested)) Object.assign(last, { cancelled: true });
     return events;
   }
 

@@ -19,6 +19,8 @@ const PAGE_ENTRIES = 200;
 
 /** Chunks and results in its events are still encoded. */
 export class WatchedJob {
+  /** The `isRequested` of a dead job's outcome. */
+  isDeathRequested = false;
   /** Whether a read must come before any further message. */
   isBehind = true;
   hasEnded = false;
@@ -50,6 +52,7 @@ export class WatchedJob {
     const read = decodeOwatchReply(reply);
     const { state, notices, progress, steps, generation, from, length, page: entries } = read;
     const outcome = outcomeOf(read);
+    if (outcome?.kind === "dead") this.isDeathRequested = outcome.isRequested === true;
     const isFirst = this.#notices < 0;
     const applyState = (): void => {
       this.#setSteps(steps.flatMap((step) => step.split("\0")));

@@ -29,6 +29,7 @@ export type {
   StepHost,
   StepReports,
 } from "./host/step-host.ts";
+export { isDyingOfCrashes } from "./journal/dying-cause.ts";
 export { hasUsedSteps, type Message, parseJournal, setFields } from "./journal/journal.ts";
 export { defaultCacheBytes, JournalCache } from "./journal/journal-cache.ts";
 export type { JournalField } from "./journal/journal-fields.ts";

@@ -7,7 +7,7 @@ import { outboxEntry } from "../../features/flow/relay/outbox-entry.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertQueueName, baseKey } from "../../protocol/key.ts";
 import { POLICY_IGNORE } from "../../protocol/shared-values.ts";
-import { causeInText } from "../../transition/store/facts.ts";
+import { reportedCause } from "../../transition/store/facts.ts";
 import { metaKey, pendingKey, signalListKey } from "../../transition/store/keys.ts";
 import type { Session } from "./session.ts";
 
@@ -168,7 +168,7 @@ export class QueueStore {
         const store = this.other(textOf(signal.queue));
         stores.add(store);
         const isRemoval =
-          signal.kind === "ended" && signal.policy === POLICY_IGNORE && causeInText(signal.error) === "removed";
+          signal.kind === "ended" && signal.policy === POLICY_IGNORE && reportedCause(signal.error) === "removed";
         const news =
           signal.kind === "done" ? ["done", signal.result] : [isRemoval ? "removed" : "failed", signal.error];
         await store.edit(signal.parent, "signal", signal.child, ...news);

@@ -11,10 +11,11 @@ import { layout } from "../layout.ts";
 import { RESULT_ARG, RESULT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { addWaiter, readOutcome, waitedUntil } from "../store/finished/results.ts";
+import { readReport } from "../store/jobs/causes.ts";
 import { clearField, orEmpty, readFields, writeField } from "../store/jobs/job.ts";
 
 /** The job's fields. */
-const JOB = layout(["state", "wait", "result", "last_error", "waiters"]);
+const JOB = layout(["state", "wait", "result", "waiters"]);
 
 /**
  * Keys: row, base. Arguments: id, wait_ms and optionally `join`. Returns the state and the outcome, empty where there
@@ -29,7 +30,7 @@ export function result(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     return ["absent", orEmpty(readOutcome(s, keys[RESULT_KEY.row]))];
   }
   if (state === "completed") return [state, fields[JOB.result] === false ? "c" : `r${fields[JOB.result]}`];
-  if (state === "dead") return [state, `k${orEmpty(fields[JOB.last_error])}`];
+  if (state === "dead") return [state, `k${readReport(s, keys[RESULT_KEY.row])}`];
   const ms = s.num(args[RESULT_ARG.waitMs]);
   if (ms > 0) {
     clearField(s, keys[RESULT_KEY.row], "wait");

@@ -4,12 +4,17 @@
  *
  * Releases up to 0.12.0 record only a text, and neither write nor clear these fields. Each field therefore has a
  * stamp that ties it to what it describes. If the stamp does not match, {@link causeInText} reads the text instead.
+ *
+ * A *report* is the error that a dead job leaves for its parents and callers. It can start with a prefix that states
+ * its cause. Processes of 0.13.0 would show that as text, so a report only gets one if its text would mislead.
+ *
  * Nothing here calls the server, so clients use the same functions.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import {
   CALL_DEADLINE_REASON,
+  CAUSE_MARK,
   CLEAN_UP_DECLARED,
   CLEAN_UP_FAILED_PREFIX,
   CRASHED_ERROR,
@@ -28,9 +33,7 @@ export const TRIES_LINE_BYTES = 56;
 
 /**
  * The only reader of a stored text: returns the cause for which EchoMQ writes that text, or an empty string.
- *
- * It serves jobs without a valid field, and the records that every release passes on as text alone: a child's report to
- * its parent, a kept outcome, and the journal's `dying`.
+ * It serves jobs without a valid field, and reports without a prefix.
  *
  * @cold
  */
@@ -53,10 +56,46 @@ export function hasTriesLine(text: Bytes): boolean {
   return text.length >= TRIES_LINE_BYTES && text.slice(-56).indexOf(TRIES_LINE) === 0;
 }
 
+/** The prefix that states a cause. */
+export function causePrefix(cause: Bytes): Bytes {
+  return `${CAUSE_MARK}${cause.slice(0, 3)}`;
+}
+
+/** Returns a report's prefix, or an empty string. @cold */
+export function prefixOf(report: Bytes): Bytes {
+  return report.slice(0, 7) === CAUSE_MARK ? report.slice(0, 10) : "";
+}
+
+/** Returns a report without its prefix. @cold */
+export function reportedError(report: Bytes): Bytes {
+  return prefixOf(report) === "" ? report : report.slice(10);
+}
+
+/** Returns `crashed`, `removed`, `discarded` or `requested`, or `failed` for a report without such a cause. @cold */
+export function reportedCause(report: Bytes): Bytes {
+  const prefix = prefixOf(report);
+  const inText = prefix === "" ? causeInText(report) : "";
+  const causes: Bytes[] = ["crashed", "removed", "discarded", "requested"];
+  for (const cause of causes) if (cause === inText || causePrefix(cause) === prefix) return cause;
+  return "failed";
+}
+
+/** The value that a worker writes to `w:dying`, for an `error` or a `cancel`. Its stamp is the length of `dying`. */
+export function dyingRecord(kind: Bytes, length: Bytes): Bytes {
+  return `${kind} ${length}`;
+}
+
+/** Like {@link reportedCause}, for `dying`, its length and `w:dying`. The server's value is the whole report. @cold */
+export function dyingCause(dying: Bytes, length: Bytes, record: Bytes): Bytes {
+  if (record === dyingRecord("error", length)) return "failed";
+  if (record === dyingRecord("cancel", length)) return dying === NO_REASON ? "requested" : "failed";
+  return reportedCause(reportedError(record) === dying ? record : dying);
+}
+
 /** Whether a parent that gets this text as its child's error takes it for more than a failure. @cold */
 export function misleadsParent(text: Bytes): boolean {
-  const cause = causeInText(text);
-  return cause === "crashed" || cause === "removed" || cause === "discarded";
+  const cause = reportedCause(text);
+  return (cause !== "failed" && cause !== "requested") || prefixOf(text) !== "";
 }
 
 /** The error of a job that dies of a cancellation. The quotes keep both ends of the reason from matching. @cold */
@@ -82,7 +121,7 @@ export function stopCauseOf(reason: Bytes, record: Bytes | false, withdrawn: Byt
   return isDeadline(inText) && withdrawn !== reason ? inText : "requested";
 }
 
-/** The value of `death_cause` for a job whose `finished_at` is `at`. */
+/** The value of `death_cause` for a job whose `finished_at` is `at`. The prefix of its report goes before it. */
 export function deathRecord(cause: Bytes, at: Bytes): Bytes {
   return `${cause} ${at}`;
 }
@@ -90,8 +129,16 @@ export function deathRecord(cause: Bytes, at: Bytes): Bytes {
 /** Returns `failed`, `crashed` or `expired` if the field `death_cause` is valid, or else an empty string. @cold */
 export function recordedDeath(record: Bytes | false, finishedAt: Bytes): Bytes {
   const causes: Bytes[] = ["failed", "crashed", "expired"];
-  for (const cause of causes) if (record === deathRecord(cause, finishedAt)) return cause;
+  const stamped = record === false ? "" : reportedError(record);
+  for (const cause of causes) if (stamped === deathRecord(cause, finishedAt)) return cause;
   return "";
+}
+
+/** Returns a dead job's report for its fields `last_error`, `death_cause` and `finished_at`. @cold */
+export function reportOf(error: Bytes, record: Bytes, finishedAt: Bytes): Bytes {
+  const death = record.slice(10);
+  const isValid = death === deathRecord("failed", finishedAt) || death === deathRecord("crashed", finishedAt);
+  return isValid ? `${prefixOf(record)}${error}` : error;
 }
 
 /** The value of `tries_until` for a job's failure with this number. */

@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from "vitest";
 import { Session } from "../../../src/integrations/bullmq/session.ts";
 import { FIXED_TEXTS } from "../../support/fixed-texts.ts";
 import { outcome, take } from "./application.ts";
-import { backendOf, complete, fail, HOUR, virtualApplication } from "./virtual-application.ts";
+import { backendOf, commandsOn, complete, fail, HOUR, virtualApplication } from "./virtual-application.ts";
 
 const leaf = (jobId: string, queueName = "main", opts: JobsOptions = {}) => ({
   name: jobId,
@@ -15,6 +15,22 @@ const leaf = (jobId: string, queueName = "main", opts: JobsOptions = {}) => ({
 const parent = (jobId: string, children: FlowJob[], queueName = "main") =>
   ({ ...leaf(jobId, queueName), children }) as FlowJob;
 const under = (id: string) => ({ parent: { id, queue: "bull:main" } });
+
+it.each([
+  ["\0cause:fairemoved", ["removed"]],
+  ["\0cause:remgone", []],
+])("the prefix of the report %j tells a failure from a removal", async (report, errors) => {
+  const { app, engine, queue, listed } = await virtualApplication();
+  const children = [leaf("a", "other"), leaf("b", "other", { delay: HOUR, ignoreDependencyOnFailure: true })];
+  await app.flows.add(parent("top", children));
+  const other = commandsOn(engine, "emq:{other}:");
+  const [child] = (await other("ZRANGE", "schedule", 0, 0)) as string[];
+  const top = String(await other("HGET", `job:${child}`, "parent"));
+  await other("RPUSH", "flow:outbox", `\0fail\0main\0${top}\0${child}\0id\0${report}`);
+  await complete(await take(app.worker(null, {}, "other")));
+  expect(await listed("waiting")).toBe("top");
+  expect(Object.values((await (await queue.getJob("top"))?.getIgnoredChildrenFailures()) ?? {})).toEqual(errors);
+});
 
 describe.each(["main", "other"])("with children in the queue %s", (queueName) => {
   it("a child cannot move to a second parent, which then never starts", async () => {

@@ -112,3 +112,21 @@ Worker("models", handle, concurrency=50).run()`,
     await expect(queue.result(id)).rejects.toThrow(`Job ${id} is dead: Exception: `);
   }
 });
+
+it("the prefix of a kept outcome decides whether the job was cancelled", async (context) => {
+  const { server, start } = await openFixture(python, context);
+  const reports = { JOB00000000001: "\0cause:reqstopped", JOB00000000002: "\0cause:faino reason was given" };
+  for (const [id, report] of Object.entries(reports))
+    await server.command("SET", `emq:{models}:job:${id}:result`, `k${report}`);
+  const program = start(`
+for id in ${JSON.stringify(Object.keys(reports))}:
+    try:
+        Queue("models").result(id, wait=0)
+    except EchoMQError as error:
+        say(error)`);
+  await program.untilLines(2);
+  expect(program.lines).toEqual([
+    "Job JOB00000000001 was cancelled: stopped",
+    "Job JOB00000000002 is dead: no reason was given",
+  ]);
+});

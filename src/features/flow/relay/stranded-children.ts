@@ -9,6 +9,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../../core/support/defaults.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
+import { reportOf } from "../../../transition/store/facts.ts";
 import { signalListKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../../command/command-reply.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
@@ -117,9 +118,15 @@ export async function resolveStranded(
   await readEach(stranded, async (each) => {
     const { child, reason } = each;
     if (isAddedAgain(each)) return;
-    const [result = child.id, lastError = ""] = await readFields(engine, placeOf(child), "result", "last_error");
+    const fields = ["result", "last_error", "death_cause", "finished_at"];
+    const [result = child.id, lastError = "", death = "", at = ""] = await readFields(
+      engine,
+      placeOf(child),
+      ...fields,
+    );
     const link = { parent: parent.id, child: child.id };
-    const error = reason === "dead" ? lastError : bytesOf(reason === "cycle" ? CYCLE_ERROR : MISSING_ERROR);
+    const error =
+      reason === "dead" ? reportOf(lastError, death, at) : bytesOf(reason === "cycle" ? CYCLE_ERROR : MISSING_ERROR);
     if (reason === "completed") await flows.deliver(parent.queueName, { ...link, result });
     else await flows.fail(parent.queueName, { ...link, policy: "fp", error });
   });

@@ -1,24 +1,23 @@
 /**
- * Whether a job is dying of an error or of a cancellation. The job hash does not say, because a job can be cancelled
- * while it is already dying of an error.
+ * What a job is dying of. The job hash does not say, because a job can be cancelled while it is already dying of an
+ * error.
  */
 
-import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { textOf } from "../../../protocol/bytes.ts";
+import { dyingCause, dyingRecord } from "../../../transition/store/facts.ts";
 import { isCancelInText } from "../../job/facts-in-text.ts";
 import type { StepJournal } from "./journal.ts";
 import { FIELD } from "./journal-fields.ts";
 
-export type DyingCause = "error" | "cancel";
-
-/** The value of `w:dying`. Releases up to 0.12.0 do not clear it, so it has the length of `dying` as a stamp. */
-export function dyingRecord(cause: DyingCause, dying: Bytes): Bytes {
-  return `${cause} ${dying.length}`;
+/** Whether the crash limit has begun the clean-up: the job's own, or that of a required child. */
+export function isDyingOfCrashes({ fields }: StepJournal): boolean {
+  const dying = fields.get(FIELD.dying) ?? "";
+  return dyingCause(dying, String(dying.length), fields.get(FIELD.dyingOf) ?? "") === "crashed";
 }
 
-/** Whether a cancelled job is dying of that. The server and releases up to 0.12.0 write only `dying`. */
+/** Whether a cancelled job is dying of that. Only a worker records it. */
 export function isDyingOfCancel({ fields }: StepJournal, reason: string): boolean {
   const dying = fields.get(FIELD.dying) ?? "";
-  const record = fields.get(FIELD.dyingOf);
-  if (record === dyingRecord("error", dying)) return false;
-  return record === dyingRecord("cancel", dying) || isCancelInText(textOf(dying), reason);
+  const isOf = (kind: string) => fields.get(FIELD.dyingOf) === dyingRecord(kind, String(dying.length));
+  return !isOf("error") && (isOf("cancel") || isCancelInText(textOf(dying), reason));
 }

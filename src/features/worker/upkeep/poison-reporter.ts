@@ -9,7 +9,6 @@ import { beforeTimeout } from "../../../core/support/timeout-after.ts";
 import { KEEP_ALL } from "../../../protocol/shared-values.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import type { Keep } from "../../command/retention-policy.ts";
-import { reportsCrash } from "../../job/death-cause.ts";
 import { storedJob } from "../../job/job.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { WorkerSettings } from "../settings/worker-settings.ts";
@@ -25,7 +24,7 @@ const POISON_KEPT_MS = 60_000;
 
 /** Whether an attempt ends the clean-up of a job that had reached the crash limit. */
 export function diesOfCrashes({ workflow }: Attempt): boolean {
-  return workflow?.death !== undefined && reportsCrash(workflow.death.text);
+  return workflow?.death?.isCrash === true;
 }
 
 /** Retention for jobs at the crash limit, extended so that `onPoison` can read them. */

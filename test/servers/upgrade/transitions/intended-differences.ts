@@ -50,4 +50,6 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
   // One entry per kind of data, below a comment that names it.
+  // The cause of a clean-up that the server begins.
+  { key: /^job:\w+:steps$/, field: /^w:dying$/ },
 ];

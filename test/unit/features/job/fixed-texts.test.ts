@@ -1,5 +1,5 @@
 /**
- * A child's report to its parent, a kept outcome and the journal's `dying` hold only a text. A reason or an error that
+ * A child's report to its parent and a kept outcome usually hold only a text. A reason or an error that
  * equals one of EchoMQ's own texts must still have the outcome of any other text.
  */
 

@@ -143,7 +143,7 @@ it.each([
 it("the brief read of a large journal has every mark that a run needs", async () => {
   const names = [
     "w:large w:index w:backoff w:withdrawn writes epoch cancelled cancel_at cancel_seen was_cancelled next_from",
-    "dying escaped sent buffered buffered_bytes version awaits busy retry from due redelivers repeats running",
+    "dying w:dying escaped sent buffered buffered_bytes version awaits busy retry from due redelivers repeats running",
   ].flatMap((line) => line.split(" "));
   const marks = names.flatMap((name, index) => [name, String(index)]);
   await q.started(A);
