@@ -1,6 +1,5 @@
 /** Reads where a history is. A spelling with two meanings is refused, because a guess would start a second history. */
 
-import { resolve } from "node:path";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { envValue, hasFurtherVariable, unquoted } from "../connection/env-value.ts";
 import type { PostgresPool } from "./postgres-driver.ts";
@@ -44,6 +43,7 @@ export function readLocation(given: unknown, name: string): HistoryLocation {
   for (const [form, reason] of REFUSED) if (form.test(text)) throw invalid(reason);
   if (/^postgres(?:ql)?:\/\//i.test(text)) return { dialect: "postgres", target: text };
   // The working directory may change later.
-  if (/^sqlite:/i.test(text)) return { dialect: "sqlite", target: resolve(unquoted(text.slice(7).trim())) };
+  const path = process.getBuiltinModule("node:path");
+  if (/^sqlite:/i.test(text)) return { dialect: "sqlite", target: path.resolve(unquoted(text.slice(7).trim())) };
   throw invalid(`it names neither SQLite nor PostgreSQL. ${FORMS}`);
 }
