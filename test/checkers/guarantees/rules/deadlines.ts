@@ -87,7 +87,8 @@ export function* onlyHandlersUseAttempts(facts: Facts): Iterable<string> {
     if (isDamaged(facts, id)) continue;
     const failed = failedBefore(id, seen);
     // A child's failure, a cancellation or an expiry ends a job without a handler.
-    const isParent = facts.edges.some(({ parent }) => parent.label === label);
+    // A job whose data was replaced has lost its label.
+    const isParent = facts.edges.some(({ parent }) => parent.label === label || facts.idsOf(parent).has(id));
     const isEnded = "deathReason" in rest && (rest.deathReason !== "failed" || isParent);
     // After a timeout, a hook needs one more run, whose end is the job's death and counts like a failure.
     const hasHook = facts.jobs.get(label)?.workflow?.hasHook === true;
