@@ -1713,8 +1713,6 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "expiry",
     "gactive",
     "gbackoff",
-    "gexempt",
-    "gheld",
     "glimit",
     "gordered",
     "gweight",

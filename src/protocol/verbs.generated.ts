@@ -4722,8 +4722,6 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "g:<group>:pending",
       "gactive",
       "gbackoff",
-      "gexempt",
-      "gheld",
       "gindex:<part>",
       "glimit",
       "gordered",

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"63a51ca663650345"
+REVISION = b"f32afc165d287dc2"

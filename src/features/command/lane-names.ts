@@ -7,6 +7,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { OMITS_COPIES } from "../../protocol/shared-values.ts";
 import {
   activeCountsKey,
   laneLimitsKey,
@@ -15,7 +16,6 @@ import {
   restKey,
   ringKey,
 } from "../../transition/store/keys.ts";
-import { OMITS_COPIES } from "../../transition/store/lanes/inherited-limits.ts";
 import { bytesReply, listOf } from "./command-reply.ts";
 import { memberPages } from "./id-page.ts";
 import { namePages } from "./key-pages.ts";

@@ -12,15 +12,13 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
+import { OMITS_COPIES } from "../../../protocol/shared-values.ts";
 import type { Server } from "../../server.ts";
 import { inheritedLimitsKey, laneLimitsKey, metaKey } from "../keys.ts";
 import { clearLaneLimit, hasLaneLimit, LANE_SETTINGS_MAX, storedLaneLimit, writeLaneLimit } from "./lane-settings.ts";
 import { ringPlaces } from "./ring.ts";
 
-/** The value of `tenancy` in `meta` that marks a queue whose full lanes may have no copy. */
-export const OMITS_COPIES = "2";
-
-/** Whether the queue has that mark. A damaged `meta` does not raise, so this may follow a write. */
+/** Whether the queue has the mark {@link OMITS_COPIES}. A damaged `meta` does not raise, so this may follow a write. */
 export function omitsCopies(s: Server, base: Bytes): boolean {
   return s.peek(metaKey(base), "tenancy") === OMITS_COPIES;
 }

@@ -160,6 +160,11 @@ describe("a full lane without a copy of its limit", () => {
     expect(await engine.act("DRAIN", [`${BASE}pending`, BASE], ["100", "1"])).toBe(6);
   });
 
+  it("is no fault to the doctor if it is ordered", async () => {
+    const { queue } = await fullLanes();
+    expect((await queue.doctor()).findings).toEqual([]);
+  });
+
   it("is no fault to the doctor, unless it is below the default limit", async () => {
     const { queue, command } = await fullLanes({ concurrency: 1 });
     expect((await queue.doctor()).findings).toEqual([]);
@@ -193,8 +198,8 @@ it.each([2, 12])("random changes leave every servable lane of %i on the ring onc
     const claimed = await turn(pick([1, 5]));
     running.push(...claimed);
     for (const { lane } of claimed) {
-      const [{ active, limit = Infinity }] = await lanes.counts("q", [lane]);
-      expect(active).toBeLessThanOrEqual(limit);
+      const counts = await lanes.counts("q", [lane]);
+      expect(counts.filter((it) => it.active > (it.limit ?? Infinity))).toEqual([]);
     }
   };
   const end = (op: "c" | "b") => {
@@ -202,7 +207,11 @@ it.each([2, 12])("random changes leave every servable lane of %i on the ring onc
     return turn(0, ...ended.map(({ id, token }) => ({ op, id, token })));
   };
   const steps: ((lane: string) => Promise<unknown>)[] = [
-    ...[claim, claim, claim, () => end("c"), () => end("b")],
+    claim,
+    claim,
+    claim,
+    () => end("c"),
+    () => end("b"),
     (lane) => queue.addBulk([1, 2, 3].map((data) => ({ name: "job", data, opts: { lane } }))),
     (lane) => (pick([0, 1, 2]) === 0 ? queue.lane(lane).pause() : queue.lane(lane).resume()),
     (lane) => queue.lane(lane).limit(pick([1, 3, null, null, null, false])),
