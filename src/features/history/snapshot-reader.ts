@@ -43,6 +43,8 @@ const PAGE_BYTES = 2 * 2 ** 20;
 /** The hash of a smaller snapshot is read with one command. */
 const SLICED_FROM_BYTES = 2 ** 18;
 
+const WORKFLOW_PARTS = ["dependencies", "steps"];
+
 const ENTRY = /^(\d{16})([+-])(\d+) (\w+)@(\d+)\n[^\0]*\0(.*)$/s;
 
 /** What only an unfinished job has, and the server has not deleted because it did not retain the job. */
@@ -84,11 +86,21 @@ type Keys = Pick<PastJob, "fields" | "sideKeys">;
 /** Resolves to `undefined` if the snapshot is gone. Its hash is read last, to show that the rest was still there. */
 async function readKeys(engine: Engine, base: Bytes, entry: Entry): Promise<Keys | undefined> {
   const key = snapshotKey(base, String(entry.sequence));
-  const parts = entry.hasParts ? await Promise.all(SNAPSHOT_PARTS.map((part) => readPart(engine, key, part))) : [];
+  const sideKeys = entry.hasParts ? await readParts(engine, key) : [];
   const isSliced = entry.bytes >= SLICED_FROM_BYTES;
   const fields = pairsOf(isSliced ? await readItems(engine, key, "hash") : await engine.command(["HGETALL", key]));
   if (fields.size === 0 || (isSliced && (await engine.command(["EXISTS", key])) === 0)) return undefined;
-  return { fields, sideKeys: parts.filter(({ items }) => items.length > 0) };
+  return { fields, sideKeys };
+}
+
+/** Most jobs have only a workflow's parts, so it reads all of them only if there are more. */
+async function readParts(engine: Engine, snapshot: Bytes): Promise<KeyRecord[]> {
+  const read = async (parts: readonly Bytes[]) =>
+    (await Promise.all(parts.map((part) => readPart(engine, snapshot, part)))).filter(({ items }) => items.length > 0);
+  const keys = SNAPSHOT_PARTS.map((part) => jobPartKey(snapshot, part));
+  const [count, usual] = await Promise.all([engine.command(["EXISTS", ...keys]), read(WORKFLOW_PARTS)]);
+  if (count === usual.length) return usual;
+  return [...usual, ...(await read(SNAPSHOT_PARTS.filter((part) => !WORKFLOW_PARTS.includes(part))))];
 }
 
 async function readPart(engine: Engine, snapshot: Bytes, suffix: Bytes): Promise<KeyRecord> {
