@@ -34,7 +34,7 @@ type Value = string | { readonly text: string; readonly base64: string };
 
 /** How much of a record or a page is encoded before the event loop gets a turn: about 2 ms of work. */
 const SLICE_CHARACTERS = 2 ** 18;
-const SLICE_ROWS = 100;
+const SLICE_ROWS = 50;
 
 /** PostgreSQL's text cannot hold NUL. */
 export function columnText(text: string | undefined): string | null {

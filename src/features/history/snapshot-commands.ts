@@ -196,7 +196,7 @@ export class SnapshotCommands {
    * Deletes the oldest snapshots: a page that `readAfter(0)` has returned, or its start. Returns `false`, and deletes
    * nothing, if they are no longer the oldest.
    */
-  async drop(snapshots: readonly Snapshot[]): Promise<boolean> {
+  async drop(snapshots: readonly Pick<Snapshot, "entry">[]): Promise<boolean> {
     const last = snapshots.at(-1);
     return last === undefined || (await this.#run("PASTDROP", [snapshots.length, last.entry])) === 1;
   }

@@ -19,6 +19,8 @@ export interface Statement {
 export interface Transaction {
   readonly mode: "read" | "write" | "purge";
   readonly statements: readonly Statement[];
+  /** Whether what it changes is bounded. An erasure is not, because a job can have any number of endings. */
+  readonly fitsInMemory?: boolean;
 }
 
 /** The rows of each statement that has run. A `bigint` may arrive as a string. */

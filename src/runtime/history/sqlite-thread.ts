@@ -16,6 +16,9 @@ const PURGE_LOCK_MS = 3000;
 /** The server drops a job once its row is committed, so a commit must survive a power cut. */
 const FOR_WRITING = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON";
 
+/** Otherwise each index page of an insert goes to a temporary file, and to the log again whenever 2 MB are full. */
+const IN_MEMORY = "PRAGMA temp_store = MEMORY; PRAGMA cache_size = -65536";
+
 function run(path: string, transaction: Transaction): Results {
   const { mode } = transaction;
   const timeout = mode === "purge" ? PURGE_LOCK_MS : LOCK_MS;
@@ -24,6 +27,7 @@ function run(path: string, transaction: Transaction): Results {
   if (mode === "read") return transact(database, transaction);
   database.exec(FOR_WRITING);
   if (mode === "purge") return purge(database);
+  if (transaction.fitsInMemory) database.exec(IN_MEMORY);
   const results = transact(database, transaction);
   // Closing would do this too, but under a lock that fails other programs' reads.
   database.exec("PRAGMA wal_checkpoint(PASSIVE)");

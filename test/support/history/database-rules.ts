@@ -144,6 +144,25 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       expect([await world.count(), (await commands.status()).waitingCount]).toEqual([3, 0]);
     });
 
+    it("a backlog is saved in bounded transactions, and a stop between them loses nothing", SLOW, async () => {
+      const world = await setup();
+      await world.archive();
+      await world.endMany(2300, () => ({ tags: ["t"] }));
+      const commands = snapshotsOf(world);
+      const history = closed(openHistory(world.database.history, { engine: world.store })!);
+      const saveSome = async () => {
+        const options = { status: await commands.status(), goesOn: () => false };
+        const { isDone } = await saveSnapshots({ engine: world.store, queue: "billing" }, history, options);
+        const tags = await world.database.query("SELECT id FROM echomq_history_tags");
+        return [isDone, await world.count(), tags.length, (await commands.status()).waitingCount];
+      };
+      expect(await saveSome()).toEqual([false, 2000, 2000, 300]);
+      for (let n = 0; n < 8; n++) await world.end("run", "x".repeat(900_000), { tags: ["t"] });
+      expect(await saveSome()).toEqual([false, 2306, 2306, 2]);
+      await world.archive();
+      expect([await world.count(), await world.problems()]).toEqual([2308, []]);
+    });
+
     it("snapshots stay on the server until their rows are committed", async () => {
       const world = await setup();
       await world.archive();
