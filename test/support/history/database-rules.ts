@@ -157,8 +157,9 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
         return [isDone, await world.count(), tags.length, (await commands.status()).waitingCount];
       };
       expect(await saveSome()).toEqual([false, 2000, 2000, 300]);
+      // With its result, each has 1.8 MB.
       for (let n = 0; n < 8; n++) await world.end("run", "x".repeat(900_000), { tags: ["t"] });
-      expect(await saveSome()).toEqual([false, 2306, 2306, 2]);
+      expect(await saveSome()).toEqual([false, 2304, 2304, 4]);
       await world.archive();
       expect([await world.count(), await world.problems()]).toEqual([2308, []]);
     });
