@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"f32afc165d287dc2"
+REVISION = b"92091fa2e87af064"

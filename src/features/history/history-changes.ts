@@ -1,12 +1,10 @@
 /** An operator's changes to a queue's history: erasing, attaching and turning it off. */
 
 import { assertLane, invalidOption } from "../../core/support/option-check.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
-import { quote } from "../../protocol/quote.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
 import { aliasName, isJobId } from "../deduplication/dedup-name.ts";
 import { assertTag } from "../job/job-tags.ts";
-import { type History, historyOf } from "./history.ts";
+import { type History, historyOf, noDatabase } from "./history.ts";
 import { attachRows, hasHistory, readOwner } from "./history-link.ts";
 import type { RowFilter } from "./history-listing.ts";
 import { saveSnapshots } from "./save-snapshots.ts";
@@ -87,6 +85,5 @@ function filterOf(subject: HistorySubject): RowFilter {
 function requireHistory({ engine, queue }: QueuePlace): History {
   const history = historyOf(engine);
   if (history !== undefined) return history;
-  const problem = `This client has no database for the history of queue ${quote(queue)}.`;
-  throw new EchoMQError("history_unavailable", `${problem} Set ECHOMQ_HISTORY or the option history.`);
+  throw noDatabase(queue);
 }

@@ -5,11 +5,9 @@
  * first and the rows afterwards, and misses none that moves meanwhile.
  */
 
-import { EchoMQError } from "../../protocol/errors.ts";
-import { quote } from "../../protocol/quote.ts";
 import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import { isJobId } from "../deduplication/dedup-name.ts";
-import { type History, historyOf } from "./history.ts";
+import { type History, historyOf, noDatabase } from "./history.ts";
 import { hasHistory, openRows, type QueueRows } from "./history-link.ts";
 import type { PageLimits, RowFilter } from "./history-listing.ts";
 import type { RowPage } from "./history-tables.ts";
@@ -43,8 +41,7 @@ export class HistoryReader {
   static async required(place: QueuePlace): Promise<HistoryReader | undefined> {
     const reader = HistoryReader.of(place);
     if (reader !== undefined || !(await isUnsearched(place))) return reader;
-    const problem = `This client has no database for the history of queue ${quote(place.queue)}.`;
-    throw new EchoMQError("history_unavailable", `${problem} Set ECHOMQ_HISTORY or the option history.`);
+    throw noDatabase(place.queue);
   }
 
   /** Whether the queue has history, or has had it. */
@@ -117,6 +114,12 @@ export class HistoryReader {
 /** A `jobId` can be given as an integer. */
 export function jobNameOf(idOrAlias: string | number): JobName {
   return isJobId(idOrAlias) ? { id: idOrAlias } : { jobId: String(idOrAlias) };
+}
+
+/** Keeps a `Queue` that was given no database from answering "not found" while the server records its endings. */
+export async function assertNeedsNoDatabase(place: QueuePlace & { readonly lacksDatabase?: boolean }): Promise<void> {
+  if (place.lacksDatabase === true && (await new SnapshotCommands(place.engine, place.queue).isRecording()))
+    throw noDatabase(place.queue);
 }
 
 /** Whether the queue has history that this client does not read. */

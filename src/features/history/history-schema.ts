@@ -110,9 +110,11 @@ const POSTGRES_START: Statement[] = [
       RAISE 'its encoding cannot store every job. Create a database with ENCODING UTF8'; END IF; END $$`,
   },
   {
-    // `jsonb` cannot hold NUL. Escaped backslashes are respelled first, so that `\\u0000` is not taken for one.
+    // `jsonb` cannot hold NUL, or half of a surrogate pair, as in a truncated emoji. Escaped backslashes are respelled
+    // first, so that `\\u0000` is not taken for one.
     text: String.raw`CREATE OR REPLACE FUNCTION echomq_json(text) RETURNS jsonb LANGUAGE plpgsql IMMUTABLE STRICT AS $$
-      BEGIN RETURN replace(replace($1, E'\\\\', E'\\u005c'), E'\\u0000', E'\\ufffd')::jsonb;
+      BEGIN RETURN regexp_replace(replace($1, E'\\\\', E'\\u005c'),
+        E'\\\\u0000|\\\\ud[89ab]..(?!\\\\ud[c-f])|(?<!\\\\ud[89ab]..)\\\\ud[c-f]..', E'\\\\ufffd', 'gi')::jsonb;
       EXCEPTION WHEN data_exception OR program_limit_exceeded THEN RETURN NULL; END $$`,
   },
 ];

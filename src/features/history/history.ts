@@ -3,6 +3,8 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { withMember } from "../../core/engine/engine-view.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
 import type { HistoryTables } from "./history-tables.ts";
 
 /** The option `history`, opened. It connects on first use. */
@@ -40,4 +42,10 @@ export function closingHistory(lease: EngineLease, history: History | undefined)
 export function withOpened<Options>(options: Options, history: History | undefined): Omit<Options, "history"> {
   const isObject = typeof options === "object" && options !== null && !Array.isArray(options);
   return isObject ? { ...options, history } : options;
+}
+
+/** The error of a call that needs a queue's history, from a client that does not know where that is. */
+export function noDatabase(queue: string): EchoMQError {
+  const problem = `This client has no database for the history of queue ${quote(queue)}.`;
+  return new EchoMQError("history_unavailable", `${problem} Set ECHOMQ_HISTORY or the option history.`);
 }

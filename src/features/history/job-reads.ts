@@ -8,7 +8,7 @@ import { findRunInMemory } from "../command/kept-runs.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
 import { isJobId } from "../deduplication/dedup-name.ts";
 import { historyOf } from "./history.ts";
-import { HistoryReader, jobNameOf } from "./history-reader.ts";
+import { assertNeedsNoDatabase, HistoryReader, jobNameOf } from "./history-reader.ts";
 import { withPastJobs } from "./history-view.ts";
 
 /** Returns the ID of the job that holds a `jobId`, or else of its run that ended last. An ID is returned as it is. */
@@ -39,7 +39,9 @@ export async function readJob<Found>(
   // For a generated ID, it waits as long as a write does, so that calls reach the server in their order.
   const id = await (isJobId(idOrAlias) ? idOrAlias : findRun(place, idOrAlias));
   const found = await read(place.engine, id);
-  if (!isMissing(found) || id === PLACEHOLDER_ID || historyOf(place.engine) === undefined) return found;
+  if (!isMissing(found)) return found;
+  await assertNeedsNoDatabase(place);
+  if (id === PLACEHOLDER_ID || historyOf(place.engine) === undefined) return found;
   return await withPastJobs(place.engine, (view) => read(view, id));
 }
 

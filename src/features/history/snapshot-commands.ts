@@ -9,7 +9,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { PASTDROP_COUNT_MAX } from "../../transition/spec-names.generated.ts";
-import { pastNamesKey, pastStateKey, pastWaitingKey } from "../../transition/store/keys.ts";
+import { pastDismissedKey, pastNamesKey, pastStateKey, pastWaitingKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
@@ -77,6 +77,19 @@ export class SnapshotCommands {
   /** `false` for a queue that has never had history. It is one command, which every ACL rule allows. */
   async hasState(): Promise<boolean> {
     return (await this.#engine.command(["EXISTS", pastStateKey(this.#keys.base)])) === 1;
+  }
+
+  /** Whether the server records the queue's endings now. */
+  async isRecording(): Promise<boolean> {
+    return (await this.#engine.command(["HEXISTS", pastStateKey(this.#keys.base), "bound"])) === 1;
+  }
+
+  /** Returns the latest time at which somebody may have removed or cancelled this job while it was dead, or 0. */
+  async dismissedAt(id: string): Promise<number> {
+    const { base } = this.#keys;
+    // The server forgets a job and notes that at once, so the note is read second.
+    const own = await this.#engine.command(["ZSCORE", pastDismissedKey(base), id]);
+    return Math.max(Number(own), Number(await this.#engine.command(["HGET", pastStateKey(base), "dismissed_at"])));
   }
 
   /** Only reads, with plain commands. */

@@ -265,7 +265,7 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
 
     it("never fail for a NUL, a lone surrogate or data that is not JSON", async () => {
       const { database, end, archive } = await setup();
-      for (const data of ["a\0b", "\\u0000", "\ud800"]) await end("order", data);
+      for (const data of ["a\0b", "\\u0000", "\ud800", "😀\udc00x"]) await end("order", data);
       const id = await end("run");
       await archive();
       await database.query(`UPDATE echomq_history SET data = '<xml/>', result = '' WHERE id = '${id}'`);
@@ -274,10 +274,11 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       expect(rows.map(({ data }) => parsed(database, data))).toEqual([
         isExact ? "a\0b" : "a\ufffdb",
         "\\u0000",
-        isExact ? "\ud800" : null,
+        isExact ? "\ud800" : "\ufffd",
+        isExact ? "😀\udc00x" : "😀\ufffdx",
         null,
       ]);
-      expect(await database.query("SELECT * FROM echomq_steps")).toHaveLength(12);
+      expect(await database.query("SELECT * FROM echomq_steps")).toHaveLength(16);
     });
   });
 

@@ -19,7 +19,7 @@ const KEY_TYPES = `gindex:<part> halts
   cron:<name> flow:outbox flow:outbox:bad stream:<name> stream:<name>:archived workers metrics:completed metrics:failed
   metrics:<which>:data metrics:<which>:minutes listeners events expiry results tokens control ttl deadlines blocked
   awaiting job:<id>:children job:<id>:states metrics:<which>:points readers series series:records
-  job:<id>:output job:<id>:watch watch:<id> action:<name> past:state past:behind past:waiting past:names
+  job:<id>:output job:<id>:watch watch:<id> action:<name> past:state past:behind past:waiting past:names past:dismissed
   ${SNAPSHOT_KEYS.join(" ")}`;
 
 const words = (text: string) => text.split(/\s+/);

@@ -5,7 +5,10 @@ import { rehearseRetry } from "../../../../src/features/history/history-restore.
 import type { PastJob } from "../../../../src/features/history/past-job.ts";
 import { SnapshotCommands } from "../../../../src/features/history/snapshot-commands.ts";
 import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
-import { EchoMQError } from "../../../../src/index.ts";
+import { EchoMQError, type Queue } from "../../../../src/index.ts";
+import { baseKey } from "../../../../src/protocol/index.ts";
+import { DISMISSED_MAX } from "../../../../src/transition/store/history/dismissals.ts";
+import { pastDismissedKey } from "../../../../src/transition/store/keys.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { PLACES, readsFixture } from "./reads-fixture.ts";
 
@@ -149,6 +152,60 @@ describe("it needs force", () => {
     const id = await fixture.run("order", opts);
     fixture.carrier.isDown = false;
     await expectForce({ ...fixture, id }, "deduplicated");
+  });
+
+  it.each([
+    ["removed", (queue: Queue, id: string) => queue.remove(id)],
+    ["removed in bulk", (queue: Queue) => queue.removeJobs({ state: "dead" })],
+    ["cancelled once it was dead", (queue: Queue, id: string) => queue.cancel(id)],
+  ])("if it was %s, but not for a job that only retention has deleted", async (_, dismiss) => {
+    const fixture = readsFixture({ removeOnFail: { age: "1h" } });
+    const { world, queue, run, carrier } = fixture;
+    const expired = await run("bad");
+    await world.advance("2h");
+    const id = await run("bad");
+    await dismiss(queue, id);
+    await world.advance("2h");
+    carrier.isDown = false;
+    await expectForce({ ...fixture, id }, "dismissed");
+    expect(await queue.retry(expired)).toBe("ok");
+  });
+
+  it("but not if it has failed again since it was removed", async () => {
+    const { world, queue, run } = readsFixture({ removeOnFail: { age: "1h" } });
+    const id = await run("bad");
+    await queue.remove(id);
+    await world.advance("1m");
+    await queue.retry(id, { force: true });
+    await world.advance("2h");
+    expect(await queue.retry(id)).toBe("ok");
+  });
+
+  it("if it was cancelled before it started", async () => {
+    const fixture = await setup("bad", { delay: "1d" });
+    await fixture.queue.cancel(fixture.id);
+    await expectForce(fixture, "dismissed");
+  });
+
+  it("if it ended before a removal that the server has had to forget", async () => {
+    const fixture = readsFixture({ removeOnFail: false });
+    const { world, queue, run, carrier } = fixture;
+    const key = pastDismissedKey(baseKey("shop"));
+    const id = await run("bad");
+    await queue.remove(id);
+    await world.advance("1m");
+    const others = Array.from({ length: DISMISSED_MAX - 1 }, (_, at) => [
+      String(world.ports.clock.now()),
+      `other-${at}`,
+    ]);
+    await world.connection.command(["ZADD", key, ...others.flat()]);
+    await queue.remove(await run("bad"));
+    expect(await world.connection.command(["ZCARD", key])).toBe(DISMISSED_MAX);
+    expect(await world.connection.command(["ZSCORE", key, id])).toBeFalsy();
+    const later = await run("bad", { removeOnFail: true });
+    carrier.isDown = false;
+    await expectForce({ ...fixture, id }, "dismissed");
+    expect(await queue.retry(later)).toBe("ok");
   });
 
   it("if it left unread messages", async () => {

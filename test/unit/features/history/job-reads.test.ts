@@ -213,7 +213,7 @@ describe("without its database", () => {
     expect(await checkReplay(cutOff(), handlers)).toMatchObject({ checked: 1, blockedCount: 0 });
   });
 
-  it("a definition's client names the variable, also for a snapshot, and a client by name sees only memory", async () => {
+  it("a client without one names the variable, also for a snapshot, unless it has chosen to see only memory", async () => {
     const { world, shop, run } = readsFixture();
     const id = await run("run");
     vi.stubEnv("ECHOMQ_HISTORY", "");
@@ -226,14 +226,22 @@ describe("without its database", () => {
       () => defined.getJob(id),
       () => flows.getFlow({ id, queueName: "shop" }),
       () => named.getEndings(id),
+      () => named.getJob(id),
+      () => named.getState("some-job-id"),
+      () => named.searchJobs({}),
     ])
       await expect(read()).rejects.toMatchObject({
         ...UNAVAILABLE,
         message: expect.stringContaining("ECHOMQ_HISTORY"),
       });
-    expect(await named.getJob(id)).toBeUndefined();
+    await using blind = new Queue("shop", { connection, history: false });
+    expect(await blind.getJob(id)).toBeUndefined();
+    expect((await named.searchJobs({ state: "pending" })).jobs).toEqual([]);
+    expect((await named.searchJobs({}, { source: "memory" })).jobs).toEqual([]);
     expect(await flows.getFlow({ id, queueName: "other" })).toBeUndefined();
     expect((await defined.add("run", {})).outcome).toBe("added");
+    await named.setHistory("off");
+    expect(await named.getJob(id)).toBeUndefined();
   });
 
   it("a queue without history never opens it", async () => {
