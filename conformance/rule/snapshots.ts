@@ -127,6 +127,22 @@ export const snapshotScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "dismissal_of_dead_jobs",
+    contract: "With history on, a dead job that is removed or cancelled is noted in past:dismissed, and no other job.",
+    async run(t) {
+      await t.act("REMOVE", [await t.dead(), ""]);
+      await turnOn(t);
+      const dead = [await t.dead(), await t.dead(), await t.dead(), await t.dead()] as const;
+      await t.act("REMOVE", [dead[0], ""]);
+      await t.act("CLEAN", ["dead", dead[1]]);
+      await t.act("CANCEL", [dead[2], "why", "withdraw"]);
+      await t.act("EDIT", ["1", "job", dead[3], "remove", "quiet"]);
+      await t.act("REMOVE", [await admit(t, ""), ""]);
+      await t.act("CLEAN", ["pending", await admit(t, "")]);
+      same(await t.members("past:dismissed"), [...dead], "the dismissed jobs");
+    },
+  },
+  {
     name: "snapshot_keeps_related_keys",
     contract: "A snapshot has the job's log and steps, counts their size, and does not change with the job.",
     async run(t) {

@@ -78,6 +78,14 @@ const PLANTED: readonly (readonly [rule: string, fault: string, plant: (world: W
   ],
   [
     "retriesRunOnceOrRefuse",
+    "a retry runs a job that was removed",
+    replacing("queue", "retry", ({ database }, retry) => async (id, options) => {
+      await database.engine.command(["DEL", "emq:{shop}:past:dismissed"]);
+      return await retry(id, options);
+    }),
+  ],
+  [
+    "retriesRunOnceOrRefuse",
     "a retry also reruns a completed job",
     replacing("queue", "retry", (_, retry) => (id) => retry(id).finally(() => retry(id, "completed"))),
   ],

@@ -94,8 +94,9 @@ class Player implements World {
         });
       case "remove":
         return await onOne(action.nth, action.nth % 3 === 0 ? isFinished : isUnfinished, async (job) => {
-          await this.memory.remove(job.id, { force: true });
+          const outcome = await this.memory.remove(job.id, { force: true });
           if (!job.isFinished) end(job, "removed");
+          else if (outcome === "ok") job.removedAfter = job.endings.length;
         });
       case "retry":
         return await onOne(action.nth, hasFailed, (job) => this.#retry(job, action));

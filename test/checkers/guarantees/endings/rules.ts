@@ -136,7 +136,8 @@ export async function* retriesRunOnceOrRefuse(world: World, retry: Retry): Async
   const isReused = others.some(
     (other) => !other.isFinished || (kept(other).length > 0 && other.endedOrder > retry.endedOrder),
   );
-  const mustRefuse = !isDead || job.hasRelatives || (isReused && !force);
+  const isDismissed = job.removedAfter === before || job.endings[before - 1]?.ending === "cancelled";
+  const mustRefuse = !isDead || job.hasRelatives || ((isReused || isDismissed) && !force);
   if (mustRefuse && accepted > 0) yield `${told}, but must be refused`;
   // These have further reasons, which hold in memory too: an undo that has run, or an ID that another job holds.
   const mayRefuse = mustRefuse || job.name === "order" || job.opts.deduplication !== undefined || others.length > 0;

@@ -33,6 +33,8 @@ export interface Job {
   endedOrder: number;
   /** How many of its first endings are erased. */
   erasedCount: number;
+  /** How many endings it had when it was last removed from memory as a finished job. */
+  removedAfter?: number;
   isApproved?: true;
 }
 
