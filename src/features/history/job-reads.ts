@@ -9,13 +9,13 @@ import type { QueuePlace } from "../command/queue-keys.ts";
 import { isJobId } from "../deduplication/dedup-name.ts";
 import { historyOf } from "./history.ts";
 import { HistoryReader, jobNameOf } from "./history-reader.ts";
-import { withPastJobs } from "./history-view.ts";
+import { HistoryView } from "./history-view.ts";
 
 /** Returns the ID of the job that holds a `jobId`, or else of its run that ended last. An ID is returned as it is. */
-export async function findRun(place: QueuePlace, idOrAlias: string): Promise<string> {
+export async function findRun(place: QueuePlace, idOrAlias: string, reader = HistoryReader.of(place)): Promise<string> {
   const holder = await findId(new Jobs(place.engine), place.queue, idOrAlias);
   if (holder !== PLACEHOLDER_ID || holder === idOrAlias) return holder;
-  const last = await HistoryReader.of(place)?.last(jobNameOf(idOrAlias));
+  const last = await reader?.last(jobNameOf(idOrAlias));
   return typeof last === "object" ? last.id : PLACEHOLDER_ID;
 }
 
@@ -36,11 +36,15 @@ export async function readJob<Found>(
   idOrAlias: string,
   read: (engine: Engine, id: string) => Promise<Found>,
 ): Promise<Found> {
+  const reader = HistoryReader.of(place);
   // For a generated ID, it waits as long as a write does, so that calls reach the server in their order.
-  const id = await (isJobId(idOrAlias) ? idOrAlias : findRun(place, idOrAlias));
+  const id = await (isJobId(idOrAlias) ? idOrAlias : findRun(place, idOrAlias, reader));
   const found = await read(place.engine, id);
-  if (!isMissing(found) || id === PLACEHOLDER_ID || historyOf(place.engine) === undefined) return found;
-  return await withPastJobs(place.engine, (view) => read(view, id));
+  if (!isMissing(found) || id === PLACEHOLDER_ID || reader === undefined) return found;
+  return await HistoryView.use(place.engine, reader.history, (view) => {
+    view.readers.set(place.queue, reader);
+    return read(view.engine, id);
+  });
 }
 
 /** The ways in which readers say that there is no such job. */
