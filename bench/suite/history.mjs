@@ -28,7 +28,7 @@ const ROWS = Number(values.rows ?? (values.quick ? 100_000 : 10_000_000));
 const FOLDER = resolve(values.data ?? join(tmpdir(), `echomq-history-${ROWS}`));
 const COUNTS = values.quick
   ? { backlog: 5000, calls: 10, orders: 100, rounds: 1 }
-  : { backlog: 50_000, calls: 100, orders: 2000, rounds: 3 };
+  : { backlog: 50_000, calls: 100, orders: 1000, rounds: 3 };
 
 const ROWS_PER_SECOND_TARGET = 5000;
 const STALL_MS_TARGET = 20;
