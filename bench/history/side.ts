@@ -82,7 +82,7 @@ export async function open({ connection, url }: { readonly connection: string; r
       blockMs: await longestBlockMs(async () => assert.equal((await queue.getSteps(id)).length, steps)),
     }),
 
-    retryReport: async (id: string) => ({ blockMs: await longestBlockMs(() => queue.retry(id)) }),
+    retryReport: async (id: string) => ({ blockMs: await longestBlockMs(() => queue.retry(id, { force: true })) }),
 
     /** Completes the retried report. Call it in the process in which that has died. */
     async completeReport() {
