@@ -437,7 +437,7 @@ describe.for(["the tarball", "a git URL"])("the README's samples, installed from
         export async function POST() {
           const { log } = console;
           let text = "";
-          console.log = (line) => (text += line + "\\n");
+          console.log = (...parts) => (text += parts.join(" ") + "\\n");
           await import("../../../sample-${at}.mjs").finally(() => (console.log = log));
           return new Response(text);
         }
