@@ -52,7 +52,13 @@ it.each([
 ])("no class closes, changes or blocks the application's client on BullMQ %s", async (version, name) => {
   // EchoMQ is copied, because through a link it would load this repository's BullMQ instead of the application's.
   const project = join(folder, version);
-  for (const part of ["package.json", "dist/esm", "dist/storage/valkey", "dist/runtime/platform"])
+  for (const part of [
+    "package.json",
+    "dist/esm",
+    "dist/storage/valkey",
+    "dist/runtime/platform",
+    "dist/runtime/history",
+  ])
     await cp(join(root, part), join(project, "node_modules/echomq", part), { recursive: true });
   await symlink(join(folder, "node_modules", name), join(project, "node_modules/bullmq"));
   for (const shared of ["croner", "denque", "ioredis", "iovalkey"])

@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 import { transformWithOxc } from "vite";
 import { expect } from "vitest";
 import { ENTRY_POINTS } from "../../../tools/package/entry-points.ts";
+import { uniqueFolder } from "../../support/temp-folder.ts";
 import { root, trackedFiles } from "../tidy/repository.ts";
 import { type Block, blocksOf } from "./page.ts";
 
@@ -45,7 +46,8 @@ export function fileOf({ page, line }: Block): string {
 export async function expectOutput(block: Block, { url, folder }: { url: string; folder: string }): Promise<void> {
   const file = join(folder, `${fileOf(block)}.mjs`);
   writeFileSync(file, await program(block));
-  const env = { ...process.env, ECHOMQ_URL: url, NODE_OPTIONS: "", NODE_ENV: "test" };
+  const history = `sqlite:${join(uniqueFolder(folder), "history.db")}`;
+  const env = { ...process.env, ECHOMQ_URL: url, ECHOMQ_HISTORY: history, NODE_OPTIONS: "", NODE_ENV: "test" };
   const { stdout, stderr } = await run(process.execPath, [file], { timeout: BLOCK_MS_MAX, env, cwd: folder });
   expect(FAILS_ON_PURPOSE.has(block.page) ? stderr.replace(FAILURE_LINE, "") : stderr).toBe("");
   expect(stdout.trimEnd().split("\n")).toEqual(block.output.length === 0 ? [""] : block.output);

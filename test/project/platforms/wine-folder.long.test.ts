@@ -77,12 +77,13 @@ describe.skipIf(whyNot)(withReason("under Wine", whyNot), () => {
     expect(await program(COUNT).ended).toEqual({ code: 0, output: "1\n" });
   });
 
+  const HISTORY = 'process.env.ECHOMQ_HISTORY = "sqlite:history.db";\n';
   const programs = blocksOf("README.md").filter(({ isRun, needsServer }) => isRun && !needsServer);
 
   it.each(["memory:", "file:./jobs"])("the README's programs print what it says, on %s", async (connection) => {
     expect(programs.length).toBeGreaterThanOrEqual(2);
     for (const { code, output } of programs) {
-      const { ended } = wineProject().program(code.replaceAll('"memory:"', JSON.stringify(connection)));
+      const { ended } = wineProject().program(HISTORY + code.replaceAll('"memory:"', JSON.stringify(connection)));
       expect(await ended).toEqual({ code: 0, output: `${output.join("\n")}\n` });
     }
   });

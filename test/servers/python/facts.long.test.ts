@@ -28,6 +28,7 @@ const REPLIES = [
   ["EMQSTATE job is its own parent", "ResponseError", "own_parent"],
   ["EMQSTATE active", "ResponseError", "jobs_active"],
   ["EMQBACKLOG no room in lane WRONGTYPE", "ResponseError", "lane_full"],
+  ["EMQBACKLOG history is full", "ResponseError", "history_full"],
   ["NOPERM No permissions to access the key emq:{models}:meta", "NoPermissionError", "key_denied"],
   ["ERR ACL failure in script: No permissions to access emq:{models}:meta", "ResponseError", "key_denied"],
   [`ERR ${NOT_READ} a value`, "ResponseError", "unreadable"],
