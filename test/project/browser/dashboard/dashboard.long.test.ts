@@ -339,7 +339,10 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
           { connection },
         ).on("failed", () => {}),
       );
-      await open("job", { id: (await queue.add("quick", {})).id });
+      // A page that is read while its job ends gets a refusal until its next poll.
+      const quick = await queue.add("quick", {});
+      await eventually(() => quick.getState()).toBe("completed");
+      await open("job", { id: quick.id });
       await see("result 1");
       await press("Run again");
       await submit("Run again");
