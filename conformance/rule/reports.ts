@@ -67,7 +67,7 @@ export const reportScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "dying_cause",
-    contract: "`w:dying` decides whether a job has died of crashes, while its stamp is right.",
+    contract: "The field `w:dying` decides whether a job has died of crashes, while its stamp is right.",
     async run(t) {
       for (const [dying, record, death, prefix] of [
         ["it crashed", stated("cra", "it crashed"), "crashed", stated("cra", "")],

@@ -2,7 +2,6 @@
 
 import { describe, expect, it } from "vitest";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
-import { reportsCrash } from "../../../../src/features/job/death-cause.ts";
 import { DeliveredResults } from "../../../../src/features/job/delivered-results.ts";
 import { DroppedAddWatch } from "../../../../src/features/job/dropped-add-watch.ts";
 import { EarlyResults } from "../../../../src/features/job/early-results.ts";
@@ -13,6 +12,7 @@ import { readHistory, readLastError } from "../../../../src/features/job/job-his
 import { KEYLESS } from "../../../../src/features/payload/stored-texts.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
+import { reportedCause } from "../../../../src/transition/store/facts.ts";
 import { rejectionOf } from "../../protocol/rejection.ts";
 import { Patient } from "../doctor/damage.ts";
 import { ScriptedEngine } from "../queue/scripted-engine.ts";
@@ -60,7 +60,7 @@ describe("an error's text", () => {
     ["Error: stalled", false],
     ["stalled twice", false],
   ])("%j says that the job crashed: %s", (text, isCrash) => {
-    expect(reportsCrash(text)).toBe(isCrash);
+    expect(reportedCause(text) === "crashed").toBe(isCrash);
   });
 });
 

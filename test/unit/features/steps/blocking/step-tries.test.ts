@@ -17,6 +17,7 @@ import { parseJournal } from "../../../../../src/features/steps/journal/journal.
 import type { StepEntry } from "../../../../../src/features/steps/journal/step-entry.ts";
 import { resultTooLarge } from "../../../../../src/features/steps/journal/step-errors.ts";
 import { PARKED_AT } from "../../../../../src/protocol/shared-values.ts";
+import { reportedCause } from "../../../../../src/transition/store/facts.ts";
 
 const NOW = 1000;
 const FAILING = '{"of":"step","since":0,"until":5000}';
@@ -60,7 +61,7 @@ it.each<[string, object, boolean]>([
 });
 
 const failedCall = (value: string) =>
-  endedCall(step({ kind: "call" }) as StepEntry<"call">, { isDone: false, value, at: NOW }, NOW);
+  endedCall(step({ kind: "call" }), { isDone: false, value, hasCrashed: reportedCause(value) === "crashed" }, NOW);
 
 it.each<[string, object, string | undefined]>([
   ["an ordinary error", failure("down"), undefined],
