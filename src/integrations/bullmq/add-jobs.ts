@@ -4,6 +4,7 @@
  */
 
 import type { JobJson } from "bullmq";
+import { assertHistoriesFit } from "../../features/memory/history-backlog.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { jobError } from "./errors.ts";
@@ -188,7 +189,14 @@ function rememberLongIds(store: QueueStore, job: JobJson, jobId: string | undefi
 /** Returns each job's BullMQ ID, or the reason why it was not added. Parents must come before their children. */
 export function addAll(home: QueueStore, additions: readonly Addition[]): Promise<AddResult[]> {
   const { session } = home;
-  return session.run(() => session.withIds(additions.length, (ids) => writeWaves(plan(home, additions, ids))));
+  return session.run(async () => {
+    // The server refuses no part of a flow, which would be left half stored. One with a parent is accepted work.
+    if (additions.some(({ isParent, job }) => isParent && !job.parent)) {
+      const queues = additions.map(({ queue }) => queue);
+      await session.call(() => assertHistoriesFit(session.engine, queues));
+    }
+    return await session.withIds(additions.length, (ids) => writeWaves(plan(home, additions, ids)));
+  });
 }
 
 /** Adds a job that is not part of a flow, and returns its BullMQ ID. */

@@ -63,6 +63,28 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect(await app.queue.getDelayedCount()).toBe(1);
   });
 
+  it("a full backlog of history refuses a whole BullMQ flow, but not the children of an accepted job", async () => {
+    const { app, queue, connection } = open("history-flow");
+    const lease = connect(connection);
+    onTestFinished(() => lease.release());
+    const flow = (root: string, leaf: string) => ({
+      name: "root",
+      queueName: root,
+      children: [{ name: "leaf", queueName: leaf }],
+    });
+    const { job: accepted } = await app.flows.add(flow("main", "main"));
+    await new SnapshotCommands(lease.engine, queue.name).declare({ ageMs: 1e9, isRequired: true, maxBacklogBytes: 1 });
+    await (await app.queue.add("removed", {})).remove();
+    for (const refused of [flow("main", "other"), flow("other", "main")])
+      await expect(app.flows.add(refused)).rejects.toThrow(/history/);
+    await using other = new Queue("history-flow:other", { connection });
+    expect((await other.searchJobs({})).jobs).toEqual([]);
+    await app.flows.add(flow("other", "other"));
+    const parent = { id: accepted.id!, queue: accepted.queueQualifiedName };
+    await app.flows.add({ ...flow("main", "main"), opts: { parent } });
+    expect(await app.queue.getJobCounts("waiting", "waiting-children")).toEqual({ waiting: 2, "waiting-children": 2 });
+  });
+
   it("EchoMQ reads the stack of each attempt that failed on a BullMQ worker", async () => {
     const { app, queue } = open("stack");
     const { id } = await app.queue.add("job", {}, { attempts: 3, stackTraceLimit: 2 });

@@ -7,18 +7,16 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { textOf } from "../../../protocol/bytes.ts";
-import { backlogFull, historyFull } from "../../command/backlog-full.ts";
+import { backlogFull } from "../../command/backlog-full.ts";
 import { cappedLaneOf, isDuplicate, mayHaveCaps, readBacklogRoom } from "../../command/backlog-room.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import { isHistoryFull } from "../../memory/history-backlog.ts";
+import { assertHistoriesFit } from "../../memory/history-backlog.ts";
 import type { FlowItem } from "./flow-plan.ts";
 
 /** Throws `backlog_full` if the history of a queue is full, or a job that has no children finds no room. */
 export async function assertFlowFits(engine: Engine, items: readonly FlowItem[]): Promise<void> {
-  const queues = [...new Set(items.map(({ queue }) => queue))];
-  const areFull = await Promise.all(queues.map((queue) => isHistoryFull(engine, new QueueKeys(queue))));
-  const full = queues[areFull.indexOf(true)];
-  if (full !== undefined) throw historyFull(full);
+  const queues = items.map(({ queue }) => queue);
+  await assertHistoriesFit(engine, queues);
   const childless = items.filter(({ children }) => children.length === 0);
   const leaves = Map.groupBy(childless, ({ queue }) => queue);
   await Promise.all([...leaves].map(([queue, jobs]) => assertFit(engine, new QueueKeys(queue), jobs)));
