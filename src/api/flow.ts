@@ -52,7 +52,8 @@ export class FlowProducer<Queues = AnyQueues> extends FlowProducerCore<Queues> {
     const opened = openHistory(options?.history, { engine: lease.engine, definition });
     // Its other queues may have no history, so the server must say which of them do.
     const history = opened && { ...opened, isDeclared: false };
-    super(closingHistory(lease, history), withOpened(options, history));
+    const lacksDatabase = history === undefined && options?.history !== false;
+    super(closingHistory(lease, history), withOpened(options, history), { lacksDatabase });
     keep();
   }
 

@@ -116,7 +116,7 @@ export function jobNameOf(idOrAlias: string | number): JobName {
   return isJobId(idOrAlias) ? { id: idOrAlias } : { jobId: String(idOrAlias) };
 }
 
-/** Keeps a `Queue` that was given no database from answering "not found" while the server records its endings. */
+/** Keeps a client that was given no database from answering "not found" while the server records its endings. */
 export async function assertNeedsNoDatabase(place: QueuePlace & { readonly lacksDatabase?: boolean }): Promise<void> {
   if (place.lacksDatabase === true && (await new SnapshotCommands(place.engine, place.queue).isRecording()))
     throw noDatabase(place.queue);

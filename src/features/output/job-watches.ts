@@ -36,6 +36,8 @@ export interface JobWatchesOptions extends ValueReader {
   readonly queue: string;
   /** `undefined` for a client that does not read history. */
   readonly withPastJobs: WithPastJobs | undefined;
+  /** Called for a job that is not in memory. It throws if only a database that the client lacks could tell more. */
+  readonly onMissing: () => Promise<void>;
   /** Finds the latest run of a `jobId`, also in history. */
   readonly findRun: (jobId: string) => Promise<string>;
 }
@@ -148,13 +150,14 @@ export class JobWatches {
 
   /** Only the first read can go to history, so the watch of a job in memory never needs the database. */
   async #read(id: string, job: WatchedJob, inbox: Readonly<WatchInbox>, stop: Stop): Promise<WatchEvent[]> {
-    const { engine, withPastJobs } = this.#options;
+    const { engine, withPastJobs, onMissing } = this.#options;
     const keys = [this.#keys.row(id), this.#keys.base];
     const send = (to: Engine) => this.#retrying(stop, () => to.act("OWATCH", keys, [id, ...job.readArguments]));
     inbox.noteRead();
     const reply = await send(engine);
-    if (reply === undefined || withPastJobs === undefined || !job.isUnknownTo(reply))
-      return await this.#eventsOf(reply, { id, job, inbox, stop, engine });
+    const isUnknown = reply !== undefined && job.isUnknownTo(reply);
+    if (isUnknown) await this.#retrying(stop, onMissing);
+    if (!isUnknown || withPastJobs === undefined) return await this.#eventsOf(reply, { id, job, inbox, stop, engine });
     return await withPastJobs(async (view) => this.#eventsOf(await send(view), { id, job, inbox, stop, engine: view }));
   }
 

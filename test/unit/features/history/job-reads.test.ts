@@ -221,6 +221,7 @@ describe("without its database", () => {
     const connection = lasting(world.connection, world.logger);
     await using defined = new Queue(shop, { connection });
     await using named = new Queue("shop", { connection });
+    await using namedFlows = new FlowProducer({ connection });
     await using flows = new FlowProducer({ connection, queues: [shop] });
     for (const read of [
       () => defined.getJob(id),
@@ -229,6 +230,9 @@ describe("without its database", () => {
       () => named.getJob(id),
       () => named.getState("some-job-id"),
       () => named.searchJobs({}),
+      () => named.result(id),
+      () => named.watch(id).next(),
+      () => namedFlows.getFlow({ id, queueName: "shop" }),
     ])
       await expect(read()).rejects.toMatchObject({
         ...UNAVAILABLE,
@@ -236,6 +240,9 @@ describe("without its database", () => {
       });
     await using blind = new Queue("shop", { connection, history: false });
     expect(await blind.getJob(id)).toBeUndefined();
+    await expect(blind.result(id)).rejects.toMatchObject({ code: "job_removed" });
+    await using blindFlows = new FlowProducer({ connection, history: false });
+    expect(await blindFlows.getFlow({ id, queueName: "shop" })).toBeUndefined();
     expect((await named.searchJobs({ state: "pending" })).jobs).toEqual([]);
     expect((await named.searchJobs({}, { source: "memory" })).jobs).toEqual([]);
     expect(await flows.getFlow({ id, queueName: "other" })).toBeUndefined();
