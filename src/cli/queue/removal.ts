@@ -3,6 +3,9 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import type { QueuePlace } from "../../features/command/queue-keys.ts";
+import { isKnownToServer } from "../../features/history/history-reader.ts";
+import { SnapshotCommands } from "../../features/history/snapshot-commands.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import type { BulkRemovalOptions } from "../../features/search/undo-guard.ts";
 import {
@@ -92,11 +95,17 @@ export async function runRemoval(call: QueueCall<RemovalOptions>, removal: Remov
     };
     if (dryRun) return end("would-remove");
     if (found.total === 0 && removal.isAlwaysDue !== true) return end("nothing");
-    if (!yes && !(await isConfirmed(host, `Permanently remove ${found.text}?`))) return end("declined");
+    if (!yes && !(await isConfirmed(host, await questionOf({ engine, queue }, found)))) return end("declined");
     const work = (onProgress: (done: number) => void) => removal.remove(core, found, { ...guard, onProgress });
     const { done, isInterrupted } = await inSlices(call, { total: found.total, work });
     end(isInterrupted ? "interrupted" : "removed", done);
   });
+}
+
+/** Somebody who removes jobs to be rid of their data must learn that history keeps it. */
+async function questionOf({ engine, queue }: QueuePlace, { text }: RemovalPreview): Promise<string> {
+  const hasHistory = await isKnownToServer(new SnapshotCommands(engine, queue));
+  return hasHistory ? `History will keep the jobs' data. Remove ${text}?` : `Permanently remove ${text}?`;
 }
 
 /** The result of a removal. */

@@ -81,6 +81,13 @@ it("changes and their previews see only memory, and need no database", async () 
   expect((await cli("search --retry --dry-run")).out).toContain("0 matching");
 });
 
+it("a removal says that history keeps the data", async () => {
+  const { queue, cli } = setup();
+  await queue.add("run", {}, { delay: "1d" });
+  const { text } = await cli("clean scheduled", { answer: "n" });
+  expect(text).toContain("History will keep the jobs' data. Remove one scheduled job of shop? [y/N]");
+});
+
 it("retry previews a past job without bringing it back, and then runs it once", async () => {
   const { world, memory, run: runJob, cli, carrier, ledger } = setup();
   const id = await runJob("refunded", { jobId: "o" });
