@@ -3,7 +3,7 @@
  * waits for this process's event loop.
  */
 
-/** One statement, in which `?` marks a value. Bytes stand for text in UTF-8, and need a cast to it. */
+/** One statement. If it has values, `?` marks each. Bytes stand for text in UTF-8, and need a cast to it. */
 export interface Statement {
   readonly text: string;
   readonly values?: readonly (string | number | Uint8Array | null)[];

@@ -77,7 +77,7 @@ async function run(pool: PostgresPool, ...[{ mode, statements }, call]: Paramete
     const results: Results = [];
     for (const { text, values = [], isGuard } of statements) {
       let count = 0;
-      const numbered = text.replaceAll("?", () => `$${++count}`);
+      const numbered = values.length === 0 ? text : text.replaceAll("?", () => `$${++count}`);
       const { rows } = await client.query(numbered, [...values]);
       results.push(rows);
       if (isGuard && rows.length === 0) break;
