@@ -74,7 +74,9 @@ export class Session {
     this.queues = program.isDefined
       ? this.#openDefined({ ...options, connection })
       : this.#openQueues({ ...options, connection });
-    this.observers = this.#openQueues({ connection: this.stage.engine });
+    // The rules are about what is in memory. Releases without history refuse the option.
+    const inMemory = "Archiver" in this.api && ({ history: false } as const);
+    this.observers = this.#openQueues({ connection: this.stage.engine, ...inMemory });
     const shared = { schemas, defaultJobOptions } as Api.FlowQueueOptions;
     this.flowQueues = Object.fromEntries(QUEUES.map((queue) => [this.stage.prefix + queue, shared]));
     const producer = { connection, logger: SILENT, queues: this.flowQueues, retryOnDisconnect };
