@@ -5,17 +5,14 @@
  * the hash and writing the signal are atomic, so delivering the signal list and rereading the parent resolves this.
  */
 
-import { isOutage } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import type { JobPlace } from "../../command/job-place.ts";
-import { deliverAll } from "../relay/flow-delivery.ts";
+import { settleSignals } from "../relay/flow-delivery.ts";
 
 /**
  * Delivers the signal list of each queue in which one of these jobs is in `state`, and returns the jobs' prior
- * states. Entries that the caller may not deliver are left in place.
- *
- * @throws EchoMQError `disconnected`, `timeout`, `server_busy`, even for one entry, since the outcome is then unknown.
+ * states. Throws as {@link settleSignals} does.
  */
 export async function flushFinished(
   engine: Engine,
@@ -27,13 +24,7 @@ export async function flushFinished(
     const ids = places.filter(({ queueName }) => queueName === queue).map(({ id }) => id);
     const states = await new Jobs(engine).getStates(queue, ids);
     for (const id of ids) found.set(id, states.get(id) ?? "absent");
-    if (ids.every((id) => found.get(id) !== state)) continue;
-    try {
-      const { error } = await deliverAll(engine, queue);
-      if (error !== undefined) throw error;
-    } catch (error) {
-      if (isOutage(error)) throw error;
-    }
+    if (ids.some((id) => found.get(id) === state)) await settleSignals(engine, queue);
   }
   return found;
 }

@@ -96,12 +96,30 @@ export function deliverAll(engine: Engine, queue: string): Promise<DeliveryPass>
  * Delivers what an operator's action left in a signal list, and the failures that follow from it, because the queue may
  * have no worker. Never throws: the entries stay for a relay.
  */
-export async function flushSignals(engine: Engine, queue: string): Promise<void> {
+export function flushSignals(engine: Engine, queue: string): Promise<void> {
+  return deliverUpwards(queue, (name) => deliverAll(engine, name).catch(() => NOTHING));
+}
+
+/**
+ * Like {@link flushSignals}, for a caller that then decides by what the parents have received. Entries that it may not
+ * deliver stay.
+ *
+ * @throws EchoMQError `disconnected`, `timeout`, `server_busy`, even for one entry, since the outcome is then unknown.
+ */
+export function settleSignals(engine: Engine, queue: string): Promise<void> {
+  return deliverUpwards(queue, async (name) => {
+    const pass = await deliverAll(engine, name).catch((error: Error) => ({ ...NOTHING, error }));
+    if (isOutage(pass.error)) throw pass.error;
+    return pass;
+  });
+}
+
+async function deliverUpwards(queue: string, deliver: (queue: string) => Promise<DeliveryPass>): Promise<void> {
   const queues = new Set([queue]);
   let passes = 0;
   for (const name of queues) {
     queues.delete(name);
-    const pass = await deliverAll(engine, name).catch(() => NOTHING);
+    const pass = await deliver(name);
     if (++passes === FLUSH_PASSES_MAX) return;
     for (const further of pass.further) queues.add(further);
   }

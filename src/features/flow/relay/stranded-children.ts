@@ -20,7 +20,7 @@ import { editFlow } from "../commands/flow-steps.ts";
 import { readFirstChildren } from "../read/child-pages.ts";
 import { type Child, openChildren, placeOf, rereadChildren } from "../read/flow-children.ts";
 import { readParents, waitsFor } from "../read/flow-parents.ts";
-import { flushSignals } from "./flow-delivery.ts";
+import { flushSignals, settleSignals } from "./flow-delivery.ts";
 import { outboxEntry } from "./outbox-entry.ts";
 
 /** An unfinished child that its parent waits for in vain. */
@@ -158,7 +158,7 @@ export async function failIfNeverStored(engine: Engine, parent: JobPlace, child:
   const [state] = await readFields(engine, placeOf(child), "state");
   if (state !== undefined || !(await isOpen())) return;
   // It may have ended and been deleted, with its outcome still on the way.
-  await flushSignals(engine, child.queueName);
+  await settleSignals(engine, child.queueName);
   if (await isOpen()) await failCalledChild(engine, parent, child.id);
 }
 

@@ -3,7 +3,7 @@
 import type { Engine } from "../../../core/engine/engine.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { type JobPlace, readEach } from "../../command/job-place.ts";
-import { flushSignals } from "../../flow/relay/flow-delivery.ts";
+import { settleSignals } from "../../flow/relay/flow-delivery.ts";
 import { Consequences } from "../../job/consequences.ts";
 import type { RetryRequest } from "../../job/job-arguments.ts";
 import { readIntactJournal } from "../../steps/reading.ts";
@@ -27,7 +27,7 @@ export async function retryWholeFlow(
   { skipFailedChildren, ...choices }: Omit<RetryRequest, "state">,
 ): Promise<FlowRetry> {
   // A failure that is still climbing would kill an ancestor after the retry.
-  await flushSignals(engine, queue);
+  await settleSignals(engine, queue);
   const roots = await flowRoots(engine, { id, queueName: queue });
   if (roots === "gone") return { outcome: "gone", retried: [], missing: [] };
   const plan = new RetryPlan(engine, skipFailedChildren ? "gone" : "none");

@@ -102,3 +102,55 @@ it("a parent's next attempt adds neither a finished child nor a waiting one agai
   await world.advance(1000);
   expect(runs).toEqual(["leaf", "later", "parent"]);
 });
+
+/** Makes the deliveries of results or of failures fail unsent, until the returned function is called. */
+function failDeliveries({ engine }: FlowFixture, verb: "FDELIVER" | "FFAIL", error = broken()) {
+  engine.faultOf = ({ command }) => (command === verb ? { error, when: "before" } : undefined);
+  return () => {
+    engine.faultOf = () => undefined;
+  };
+}
+
+it.each([true, false])(
+  "a cancelled workflow undoes a child whose result an outage holds up (removeOnComplete: %s)",
+  async (removeOnComplete) => {
+    const { world } = setup();
+    const refunds: unknown[] = [];
+    world.worker("c", async () => "charged", { flowRelay: false });
+    world.worker("p", (_, { step }) =>
+      step.call("charge", { ...LEAF, opts: { removeOnComplete } }, { undo: ({ result }) => void refunds.push(result) }),
+    );
+    const endOutage = failDeliveries(world, "FDELIVER");
+    const job = await world.queue("p").add("order", {});
+    await world.advance(1000);
+    await world.openQueue("p", {}, world.engine).cancel(job.id);
+    await world.advance(1000);
+    endOutage();
+    await world.advance(10_000);
+    expect([await job.getState(), refunds]).toEqual(["dead", ["charged"]]);
+  },
+);
+
+it("a workflow that may not deliver its child's outcome can still be cancelled", async () => {
+  const { world } = setup();
+  world.worker("c", async () => "charged", { flowRelay: false });
+  world.worker("p", (_, { step }) => step.call("charge", LEAF));
+  failDeliveries(world, "FDELIVER", new EchoMQError("permission", "NOPERM"));
+  const job = await world.queue("p").add("order", {});
+  await world.advance(1000);
+  await world.openQueue("p", {}, world.engine).cancel(job.id);
+  await world.advance(1000);
+  expect(await job.getState()).toBe("dead");
+});
+
+it("a flow is not retried while an outage holds up a failure that would kill its parent afterwards", async () => {
+  const { world, runLeaves } = setup();
+  const { job, children } = await world.producer().add(parentIn("p"));
+  await runLeaves([], () => Promise.reject(new Error("broken")));
+  const leaf = children[0].job;
+  failDeliveries(world, "FFAIL");
+  await expect(world.producer().retryFlow({ id: leaf.id, queueName: "c" })).rejects.toMatchObject({
+    code: "disconnected",
+  });
+  expect([await leaf.getState(), await job.getState()]).toEqual(["dead", "awaiting_children"]);
+});
