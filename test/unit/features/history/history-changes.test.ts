@@ -18,6 +18,10 @@ it.each([
   expect(await errorOf(openWorld().queue("mail").eraseHistory(subject))).toMatchObject({ code: "invalid_option" });
 });
 
+it("eraseHistory refuses an empty ID", async () => {
+  expect(await errorOf(openWorld().queue("mail").eraseHistory({ id: "" }))).toMatchObject({ code: "invalid_job_id" });
+});
+
 it("eraseHistory never passes for done while rows are out of its reach", async () => {
   const world = await archiveWorld(sqliteDatabase());
   const id = await world.end("run");

@@ -118,7 +118,9 @@ it("a cancelled job reads as dead, and a removed one as absent", async () => {
     "absent",
     "absent",
   ]);
-  expect(await queue.getEndings("r")).toMatchObject([{ ending: "removed" }]);
+  expect(await queue.getEndings("r")).toMatchObject([{ ending: "removed", job: { lastError: "removed" } }]);
+  expect((await queue.getJob(cancelled))?.lastError).toBe("not needed");
+  expect((await queue.searchJobs({ id: cancelled })).jobs).toMatchObject([{ isCancelled: true }]);
 });
 
 it("a result that is too large for a waiting caller comes from history, if that is in reach", async () => {
