@@ -109,7 +109,7 @@ export function flushSignals(engine: Engine, queue: string): Promise<void> {
 export function settleSignals(engine: Engine, queue: string): Promise<void> {
   return deliverUpwards(queue, async (name) => {
     const pass = await deliverAll(engine, name).catch((error: Error) => ({ ...NOTHING, error }));
-    if (isOutage(pass.error)) throw pass.error;
+    if (pass.error !== undefined && isOutage(pass.error)) throw pass.error;
     return pass;
   });
 }
