@@ -87,7 +87,7 @@ describe("every job option", () => {
     expectMissing(
       ALL.filter((name) => !members?.includes(` ${snakeCase(name)}: `)),
       `id retryOnDisconnect debounce replaceFinished
-       concurrencyKey lifo expireIn ttl deadline cost sizeLimit keepLogs tags`,
+       concurrencyKey lifo expireIn ttl deadline cost sizeLimit keepLogs`,
     );
   });
 

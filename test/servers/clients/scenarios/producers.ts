@@ -8,6 +8,9 @@ import type { Scenario } from "../scenario.ts";
 /** It needs escapes in a key (docs/protocol/jobs.md, "Deduplication and aliases"). */
 const JOB_ID = "order {7} 50%";
 
+/** As many tags as a job can have, each as long as a tag can be. */
+const TEN_TAGS = Array.from({ length: 10 }, (_, at) => String(at).repeat(256));
+
 const CANCELLED = { error: "job_failed", cancelled: true };
 
 /** Starts a Node.js workflow that charges, and ships once it gets the message `approve`. */
@@ -179,6 +182,44 @@ export const PRODUCERS: readonly Scenario[] = [
       const ids = await world.call([0, "0", "-7", -7].map((jobId) => ["add", "run", {}, { jobId }]));
       const jobs = await Promise.all(ids.map((id) => world.queue.getJob(id as string)));
       return { jobs: new Set(ids).size, jobIds: jobs.map((job) => job?.jobId) };
+    },
+  },
+  {
+    title: "add stores each tag once, and an action by tag reaches the job",
+    expected: {
+      tags: [["user:7", "größe"], undefined, TEN_TAGS],
+      cancelled: 1,
+      left: ["absent", "pending", "pending"],
+    },
+    async run(world) {
+      const options = [
+        // The tags have their place among the other values of the command.
+        { tags: ["user:7", "größe", "user:7"], lane: "acme", jobId: "first", delay: HOUR },
+        { tags: [] },
+        { tags: [...TEN_TAGS, ...TEN_TAGS] },
+      ];
+      const ids = (await world.call(options.map((opts) => ["add", "run", {}, opts]))) as string[];
+      const tags = await Promise.all(ids.map(async (id) => (await world.queue.getJob(id))?.tags));
+      const cancelled = await world.queue.cancelJobs({ tag: "größe" });
+      return { tags, cancelled, left: await Promise.all(ids.map((id) => world.queue.getState(id))) };
+    },
+  },
+  {
+    title: "addAndWait takes tags",
+    expected: [7],
+    async run(world) {
+      const replies = world.call([["addAndWait", "echo", 7, { tags: ["user:7"] }]]);
+      await world.until(async () => (await world.queue.searchJobs({ tag: "user:7" })).jobs.length === 1);
+      world.closing(new Worker(world.queue.name, ({ data }) => data, world.options));
+      return await replies;
+    },
+  },
+  {
+    title: "add refuses tags that are no list, more than ten, or not valid names",
+    expected: Array.from({ length: 8 }, () => ({ error: "invalid_option" })),
+    run(world) {
+      const lists = ["user:7", null, [...TEN_TAGS, "more"], [""], [7], ["{a}"], ["a\0b"], ["é".repeat(129)]];
+      return world.call(lists.map((tags) => ["add", "run", {}, { tags }]));
     },
   },
   {
