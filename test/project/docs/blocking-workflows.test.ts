@@ -17,8 +17,10 @@ const GIVES_UP = [
 
 /** The scheduled workflows. The next run redoes all the work of one, and every run of the other must happen. */
 const BILLING = 'month: { messages: { paid: typed() }, ifExhausted: "block" }';
+/** Every event must be routed too, and a router that gave up would let the next event overtake a half-routed one. */
+const ROUTERS = ["signedUp", "paid"].map((name) => `${name}: { data: user, ifExhausted: "block" }`);
 /** Billing is in its recipe and in its example. */
-const SETTINGS = ['refreshPrices: { ifExhausted: "dead" }', BILLING, BILLING];
+const SETTINGS = ['refreshPrices: { ifExhausted: "dead" }', BILLING, ...ROUTERS, BILLING];
 
 /** Each example, and each block of code in a page. */
 const samples = trackedFiles()
@@ -46,7 +48,7 @@ function itemsAfter(opening: RegExp, code: string): string[][] {
 /** The options of each `step.run` and `step.call`. */
 const stepOptionsIn = (code: string) => itemsAfter(/step\.(?:run|call)\(/g, code).map(([, , options = ""]) => options);
 
-it("only the workflows on a schedule have `ifExhausted`", () => {
+it("only routers and the workflows on a schedule have `ifExhausted`", () => {
   const workflows = samples.flatMap(({ code, place }) =>
     itemsAfter(/\bworkflows: \{/g, code)
       .flat()

@@ -34,7 +34,11 @@ export function asWorkflow(steps: string): string {
  * Runs `code`, and returns its top-level declarations. Each member of `fakes` replaces the import or declaration of
  * that name. Its queues, workers and limiters connect to the world, and it prints nothing.
  */
-export async function runSample<Declared>(world: TestWorld, code: string, fakes: object): Promise<Declared> {
+export async function runSample<Declared>(
+  world: Pick<TestWorld, "connection">,
+  code: string,
+  fakes: object,
+): Promise<Declared> {
   const { connection } = world;
   const connected = <Class extends new (...args: never[]) => object>(type: Class, optionsAt: number) =>
     new Proxy(type, {
