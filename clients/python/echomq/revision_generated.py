@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"5b590ef6ee8f0e62"
+REVISION = b"6245257107b3574a"

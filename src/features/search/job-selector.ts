@@ -9,19 +9,24 @@ import { textOf } from "../../protocol/bytes.ts";
 import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import type { PageSource } from "../job/job-page.ts";
-import { type JobFilter, matches, matchesFailure, matchesSteps, matchesWait } from "./job-filter.ts";
+import { ImpliedMatches, type RuleSource } from "./implied-matches.ts";
+import { type JobFilter, matchesFailure, matchesSteps, matchesWait } from "./job-filter.ts";
 import { type Candidate, type JobSummary, readCandidate } from "./job-summary.ts";
 import { payloadContains, shownJson } from "./payload-match.ts";
 import { withWait } from "./scheduled-waits.ts";
 import { withCurrentSteps, withStepFailures } from "./workflow-steps.ts";
 
 /** The queue to scan. */
-export interface ScanSource extends PageSource, QueuePlace {}
+export interface ScanSource extends PageSource, QueuePlace, RuleSource {
+  readonly definition?: object | undefined;
+}
 
 /** Finds the matches among the jobs that a scan lists. */
 export interface Selector<Job> {
   readonly source: ScanSource;
   readonly filter: JobFilter;
+  /** Says where else than in the filter's lane or tag a scan must look. */
+  readonly implied?: ImpliedMatches;
   /** The budget used so far. */
   readonly scanned: number;
   /** Returns, in order, those of the given jobs that are in one of `states` and match the rest of the filter. */
@@ -40,10 +45,12 @@ export function jobsPerStep({ payload }: JobFilter): number {
 export class SummarySelector implements Selector<JobSummary> {
   readonly source: ScanSource;
   readonly filter: JobFilter;
+  readonly implied: ImpliedMatches;
   scanned = 0;
   readonly #keys: QueueKeys;
 
-  constructor(source: ScanSource, filter: JobFilter) {
+  constructor(source: ScanSource, filter: JobFilter, implied: ImpliedMatches = new ImpliedMatches(source, filter)) {
+    this.implied = implied;
     this.source = source;
     this.filter = filter;
     this.#keys = new QueueKeys(source.queue);
@@ -69,9 +76,9 @@ export class SummarySelector implements Selector<JobSummary> {
   async #candidates(ids: readonly string[], states: readonly ListedState[]): Promise<Candidate[]> {
     const filter = this.filter;
     const read = await Promise.all(ids.map((id) => readCandidate(this.source.engine, this.#keys, id)));
-    const found = read.flatMap((each) =>
-      each && states.includes(each.job.state) && matches(each.job, filter) ? each : [],
-    );
+    const inStates = read.flatMap((each) => (each && states.includes(each.job.state) ? each : []));
+    const selected = new Set(await this.implied.select(inStates.map(({ job }) => job)));
+    const found = inStates.filter(({ job }) => selected.has(job));
     if (filter.retrying === undefined && filter.error === undefined) return found;
     const { candidates, bytes } = await withStepFailures(this.source, found);
     this.scanned += Math.floor(bytes / BYTES_PER_UNIT);

@@ -18,7 +18,7 @@ import { FROM_HISTORY_FIELD, hasKeptSteps, MARK_FIELDS, marksOf } from "../job/j
 import { decodeTags } from "../job/job-tags.ts";
 import { openErrors } from "../job/sealed-error.ts";
 import type { StopCause } from "../job/stop-cause.ts";
-import { isCalled, schedulerIdOf } from "../job/stored-options.ts";
+import { hasOwedMark, isCalled, schedulerIdOf } from "../job/stored-options.ts";
 import { textsOf } from "../payload/engine-texts.ts";
 import type { CurrentStep, RetryingStep } from "../steps/reading.ts";
 
@@ -54,6 +54,11 @@ export interface JobSummary {
   readonly isWorkflow?: true;
   /** Present if it was cancelled, even after its death. It may still be running or cleaning up. */
   readonly isCancelled?: true;
+  /**
+   * Present if an undo or a shield has added it, directly or through another such job, until it completes or is
+   * cancelled. Bulk actions cancel or remove it only with `force`.
+   */
+  readonly isOwed?: true;
   /** Present if it is a blocked workflow: it keeps failing, or its handler does not match its stored steps. */
   readonly blocked?: BlockedState;
   /** How far a workflow's clean-up is, if it has begun. */
@@ -221,15 +226,19 @@ function originFields(row: ReadonlyMap<string, Bytes>): Pick<JobSummary, "schedu
 /** Each is absent unless it applies. */
 function workflowFields(row: ReadonlyMap<string, Bytes>, state: ListedState): Partial<JobSummary> {
   const steps = row.get("steps");
-  const { hasSteps, stopReason, userReason, cleanUp } = marksOf(row);
+  const { hasSteps, stopReason, stopCause, userReason, cleanUp } = marksOf(row);
   const blocked = blockedOf(state, row.get("blocked"));
   const isWithdrawn = userReason !== undefined && (state === "dead" || cleanUp !== undefined);
+  const isCancelled = stopReason !== undefined || isWithdrawn;
+  // A deadline also stops a job, but gives up nothing on the user's behalf.
+  const isGivenUp = userReason !== undefined || stopCause === "requested";
   const ofLastRun = `${row.get("attempts")} `;
   const note = row.get("limiter");
   return {
     ...(state === "scheduled" && steps !== undefined && steps === row.get("attempts") && { isSuspended: true }),
     ...(hasSteps && { isWorkflow: true }),
-    ...((stopReason !== undefined || isWithdrawn) && { isCancelled: true }),
+    ...(isCancelled && { isCancelled }),
+    ...(hasOwedMark(row.get("opts") ?? "") && state !== "completed" && !isGivenUp && { isOwed: true }),
     ...(blocked !== undefined && { blocked }),
     ...(cleanUp !== undefined && { cleanUp }),
     ...(state === "scheduled" && note?.startsWith(ofLastRun) && { limiter: textOf(note.slice(ofLastRun.length)) }),

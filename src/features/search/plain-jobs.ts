@@ -16,7 +16,8 @@ import { decodePlainjobsReply } from "../command/reply/operator/plainjobs.genera
 import type { ListedState } from "../command/state-names.ts";
 import { editFlow, JOBS_PER_CALL } from "../flow/commands/flow-steps.ts";
 import { decodeTags } from "../job/job-tags.ts";
-import { CONDITIONS, type JobFilter, matches } from "./job-filter.ts";
+import { ImpliedMatches } from "./implied-matches.ts";
+import { CONDITIONS, type JobFilter } from "./job-filter.ts";
 import { type ScanSource, type Selector, SummarySelector } from "./job-selector.ts";
 import type { JobSummary } from "./job-summary.ts";
 
@@ -36,20 +37,28 @@ const BRIEF_CONDITIONS: readonly string[] = ["name", "lane", "tag", "since", "un
 /** Fewer plain jobs between other matches do not repay a round trip of their own. */
 const RUN_JOBS_MIN = 10;
 
+interface MatchOptions {
+  /** A condition that a filter cannot express. */
+  readonly isWanted?: ((job: JobSummary) => boolean) | undefined;
+  readonly implied?: ImpliedMatches | undefined;
+}
+
 /** Returns the matches of a bulk action, and reads a plain job's summary only if a condition needs it. */
 export class MatchSelector implements Selector<Match> {
   readonly source: ScanSource;
   readonly filter: JobFilter;
+  readonly implied: ImpliedMatches;
   readonly #summaries: SummarySelector;
   readonly #isWanted: ((job: JobSummary) => boolean) | undefined;
   readonly #isBrief: boolean;
   #plainCount = 0;
 
-  /** `isWanted` is a condition that a filter cannot express. */
-  constructor(source: ScanSource, filter: JobFilter, isWanted?: (job: JobSummary) => boolean) {
+  constructor(source: ScanSource, filter: JobFilter, options: MatchOptions = {}) {
+    const { isWanted, implied = new ImpliedMatches(source, filter) } = options;
+    this.implied = implied;
     this.source = source;
     this.filter = filter;
-    this.#summaries = new SummarySelector(source, filter);
+    this.#summaries = new SummarySelector(source, filter, implied);
     this.#isWanted = isWanted;
     this.#isBrief =
       !isWanted && CONDITIONS.every((name) => BRIEF_CONDITIONS.includes(name) || filter[name] === undefined);
@@ -64,11 +73,11 @@ export class MatchSelector implements Selector<Match> {
       const found = (await this.#summaries.select(ids, states)).filter((job) => this.#isWanted?.(job) ?? true);
       return this.filter.id === undefined ? await markPlain(this.source, found) : found;
     }
-    const found = await readPlainJobs(this.source, ids);
-    const others = ids.filter((id) => !found.has(id));
-    this.#plainCount += found.size;
-    for (const job of found.values())
-      if (!states.includes(job.state) || !matches(job, this.filter)) found.delete(job.id);
+    const plain = await readPlainJobs(this.source, ids);
+    const others = ids.filter((id) => !plain.has(id));
+    this.#plainCount += plain.size;
+    const selected = await this.implied.select([...plain.values()].filter(({ state }) => states.includes(state)));
+    const found = new Map(selected.map((job) => [job.id, job]));
     if (others.length > 0 || ids.length === 0)
       for (const job of await this.#summaries.select(others, states)) found.set(job.id, job);
     return ids.map((id) => found.get(id)).filter((job) => job !== undefined);
