@@ -24,6 +24,10 @@ export class Cancellation {
   place: CancelPlace | undefined;
   /** The `order` of the first step that throws it. */
   order: number | undefined;
+  /** Whether the latest outcome is the cancellation, or belongs to code that has received it. */
+  isCurrent = false;
+  /** The outcomes that a probe replaces with it (clean-up/skipped-commits.ts), by their `order`. */
+  probed: ReadonlySet<number | undefined> | undefined;
   readonly refused: RefusedSteps = new RefusedSteps();
 
   get isPending(): boolean {

@@ -74,10 +74,10 @@ describe("a cancelled job", () => {
       tools.step.wait("paid").catch(() => tools.step.shield(() => cleanUp(tools)));
   const failedRefund = ({ step }: Tools) => step.run("refund", failing("declined"), ONCE);
 
-  it("has an error of its catch block in lastError, but no failed clean-up", async () => {
+  it("has an error of its catch block in lastError, and a failed clean-up", async () => {
     const { job } = await cancelled(onCancel(failing("bug")));
-    expect(job.lastError).toMatch(/^withdrawn\nThe handler then threw Error: bug/);
-    expect(job.cleanUp).toBeUndefined();
+    expect(job.lastError).toMatch(/^Clean-up failed: .*\n.*withdrawn\nThe handler then threw Error: bug/);
+    expect(job.cleanUp).toBe("failed");
   });
 
   it.each<[string, Code, string]>([
