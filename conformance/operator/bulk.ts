@@ -103,4 +103,19 @@ export const bulkScenarios: readonly ScenarioDraft[] = [
       same(await retry(long), [[1, 1, 1, 1]], "the reply for long errors");
     },
   },
+  {
+    name: "retry_terms",
+    contract: "With if, the steps plain and retry of FEDIT leave a job that ended after the time, or lacks the step.",
+    async run(t) {
+      for (const [name = "", ...mode] of [["plain"], ["retry", "bulk"]]) {
+        const id = await t.dead();
+        const endedAt = Number(await t.command("HGET", t.row(id), "finished_at"));
+        const retry = (time: number, step: string) =>
+          t.act("FEDIT", [name, String(mode.length + 4), ...mode, "if", String(time), step, id]);
+        same(await retry(endedAt - 1, ""), [[0]], `the reply of ${name} for an earlier time`);
+        same(await retry(endedAt, "charge"), [[0]], `the reply of ${name} for a missing step`);
+        same(await retry(endedAt, ""), [[1]], `the reply of ${name} for the time of its death`);
+      }
+    },
+  },
 ];

@@ -30,8 +30,9 @@ export interface RetriedJob {
   readonly journal: StepJournal | undefined;
 }
 
-/** A bulk retry, `retryFlow`, or the options of a single retry. */
-export type RetryKind = "bulk" | "flow" | Pick<RetryRequest, "state" | "fromStep" | "cleanUp">;
+/** A bulk retry, perhaps from a step, `retryFlow`, or the options of a single retry. */
+export type RetryKind =
+  "bulk" | { readonly bulkFrom: string } | "flow" | Pick<RetryRequest, "state" | "fromStep" | "cleanUp">;
 
 /** What the retry does. */
 export type RetryDecision =
@@ -48,7 +49,7 @@ export type RetryDecision =
   /** A bulk retry leaves it dead. */
   | {
       readonly action: "skip";
-      readonly reason: "cancelled" | "clean_up_failed" | "failed_rerun" | "rejected" | "rolled_back";
+      readonly reason: "cancelled" | "clean_up_failed" | "failed_rerun" | "no_step" | "rejected" | "rolled_back";
     }
   /** A single retry throws, and changes nothing. */
   | {
@@ -61,6 +62,7 @@ export type RetryDecision =
 export function decideRetry(job: RetriedJob, kind: RetryKind): RetryDecision {
   if (kind === "bulk") return decideBulk(job);
   if (kind === "flow") return decideInFlow(job);
+  if ("bulkFrom" in kind) return decideBulkFrom(job, kind.bulkFrom);
   if (kind.fromStep !== undefined) return decideFromStep(job, kind.fromStep);
   const { marks, journal } = job;
   const hasFailed = marks.status === "clean_up_failed";
@@ -92,6 +94,20 @@ function decideBulk(job: RetriedJob): RetryDecision {
   if (hasFailedCleanUp(journal)) return { action: "skip", reason: "clean_up_failed" };
   if (journal.fields.has(FIELD.rejected)) return { action: "skip", reason: "rejected" };
   return mayHaveRolledBack(journal) ? { action: "skip", reason: "rolled_back" } : { action: "continue" };
+}
+
+/**
+ * Skips what a single retry from that step refuses. Only a caller who names a job can override its cancellation, or say
+ * that its failed undo was done by hand.
+ */
+function decideBulkFrom(job: RetriedJob, fromStep: string): RetryDecision {
+  const plain = decideBulk(job);
+  if (job.marks.userReason !== undefined || job.marks.status === "cancelled")
+    return { action: "skip", reason: "cancelled" };
+  if (plain.action === "skip" && plain.reason === "clean_up_failed") return plain;
+  if (job.journal?.entries.has(fromStep) !== true) return { action: "skip", reason: "no_step" };
+  const single = decideFromStep(job, fromStep);
+  return single.action === "refuse" ? { action: "skip", reason: "clean_up_failed" } : single;
 }
 
 function decideInFlow(job: RetriedJob): RetryDecision {

@@ -16,6 +16,7 @@ import { decodePlainjobsReply } from "../command/reply/operator/plainjobs.genera
 import type { ListedState } from "../command/state-names.ts";
 import { editFlow, JOBS_PER_CALL } from "../flow/commands/flow-steps.ts";
 import { decodeTags } from "../job/job-tags.ts";
+import { type RetryTerms, termValues } from "../recovery/retry/retry-terms.ts";
 import { ImpliedMatches } from "./implied-matches.ts";
 import { CONDITIONS, type JobFilter } from "./job-filter.ts";
 import { type ScanSource, type Selector, SummarySelector } from "./job-selector.ts";
@@ -29,7 +30,7 @@ export interface Match extends Partial<JobSummary> {
 }
 
 /** What an action does with plain jobs. */
-export type PlainAction = readonly ["retry"] | readonly ["promote" | "cancel", reason: Bytes];
+export type PlainAction = readonly ["retry", RetryTerms] | readonly ["promote" | "cancel", reason: Bytes];
 
 /** The conditions that the reply of `PLAINJOBS` is enough to test. */
 const BRIEF_CONDITIONS: readonly string[] = ["name", "lane", "tag", "since", "until"];
@@ -156,7 +157,9 @@ export async function changeLeading<Job extends Match>(
     const ids = left.slice(0, JOBS_PER_CALL).map(({ id }) => id);
     const outcomes =
       action[0] === "retry"
-        ? decodeFeditRetry(await editFlow(engine, queue, ["plain", ...ids])).map((outcome) => outcome === "ok")
+        ? decodeFeditRetry(await editFlow(engine, queue, ["plain", ...termValues(action[1]), ...ids])).map(
+            (outcome) => outcome === "ok",
+          )
         : decodeBulkReply(await engine.act("BULK", [pending, base], [...action, ...ids]));
     if (outcomes.length === 0) break;
     changed += outcomes.filter(Boolean).length;

@@ -20,6 +20,7 @@ import { flushSignals } from "../../flow/relay/flow-delivery.ts";
 import { findStranded, resolveStranded } from "../../flow/relay/stranded-children.ts";
 import type { RetryOutcome } from "../../job/job-arguments.ts";
 import { isRequired, type PlannedRetry, RetryPlan, type Skipping } from "./retry-plan.ts";
+import { type RetryTerms, termValues } from "./retry-terms.ts";
 
 /** The result of `retryFlow`. */
 export interface FlowRetry {
@@ -49,22 +50,38 @@ export class FlowRetrier {
   }
 
   /** Sends one `retry` step. Takes up to {@link JOBS_PER_CALL} jobs, and returns the outcome for each. */
-  async send(queue: string, mode: RetryMode, ids: readonly string[]): Promise<readonly StepOutcome[]> {
-    return decodeFeditRetry(await editFlow(this.engine, queue, ["retry", mode, ...ids.map((id) => assertValidId(id))]));
+  async send(
+    queue: string,
+    mode: RetryMode,
+    ids: readonly string[],
+    terms?: RetryTerms,
+  ): Promise<readonly StepOutcome[]> {
+    const values = [...termValues(terms), ...ids.map((id) => assertValidId(id))];
+    return decodeFeditRetry(await editFlow(this.engine, queue, ["retry", mode, ...values]));
   }
 
   /** Retries one job. In the mode `leaf`, its dead required descendants go first. */
-  async retryJob(job: JobPlace, mode: RetryMode = "leaf", skipping: Skipping = "none"): Promise<RetryOutcome> {
-    const [outcome = "gone"] = await this.send(job.queueName, mode, [job.id]);
-    if (outcome === "has_children") return (await this.retryWithDescendants(job, skipping)).outcome;
+  async retryJob(
+    job: JobPlace,
+    mode: RetryMode = "leaf",
+    skipping: Skipping = "none",
+    terms?: RetryTerms,
+  ): Promise<RetryOutcome> {
+    const [outcome = "gone"] = await this.send(job.queueName, mode, [job.id], terms);
+    if (outcome === "has_children") return (await this.retryWithDescendants(job, skipping, "", terms)).outcome;
     if (outcome === "ok" || outcome === "gone") return outcome;
     return mode === "completed" ? "not_completed" : "not_dead";
   }
 
-  /** Retries a job after its dead required descendants. */
-  async retryWithDescendants(job: JobPlace, skipping: Skipping, modePrefix: "" | "bulk_" = ""): Promise<FlowRetry> {
+  /** Retries a job after its dead required descendants. The `terms` are for the job itself. */
+  async retryWithDescendants(
+    job: JobPlace,
+    skipping: Skipping,
+    modePrefix: "" | "bulk_" = "",
+    terms?: RetryTerms,
+  ): Promise<FlowRetry> {
     const plan = new RetryPlan(this.engine, skipping);
-    const state = await plan.add(job);
+    const state = await plan.add(job, terms);
     return state === undefined ? { outcome: "gone", retried: [], missing: [] } : await this.apply(plan, modePrefix);
   }
 
@@ -97,7 +114,9 @@ export class FlowRetrier {
     for (const mode of ["wait", "run"] as const) {
       for (const [queueName, batch] of batchesByQueue(level.filter((retry) => retry.mode === mode))) {
         const ids = batch.map(({ id }) => id);
-        const outcomes = await this.send(queueName, `${modePrefix}${mode}`, ids);
+        // Only the root can have a step, and it is alone at its height.
+        const terms = { endedBy: Math.max(...batch.map(({ endedAt }) => endedAt)), fromStep: batch[0]?.fromStep };
+        const outcomes = await this.send(queueName, `${modePrefix}${mode}`, ids, terms);
         for (const [at, id] of ids.entries()) (outcomes[at] === "ok" ? retried : refused).push({ id, queueName });
       }
     }

@@ -135,7 +135,7 @@ it("retry --from-step reruns that step", async () => {
   });
   const unknown = await run(["retry", "mail", "order", "--from-step", "cuont"]);
   expect([unknown.code, unknown.err]).toEqual([2, expect.stringContaining('"cuont" is not a step')]);
-  expect((await run(["retry", "mail", "--all", "--from-step", "count"])).code).toBe(2);
+  expect((await run(["retry", "mail", "order", "--flow", "--from-step", "count"])).code).toBe(2);
   const named = "run again, and may repeat their effects:\n  count\n  check\n";
   expect((await run(["retry", "mail", "order", "--from-step", "count", "--dry-run"])).out).toContain(named);
   expect([await queue.getState(id), (await run(["retry", "mail", "order", "--dry-run"])).code]).toEqual(["dead", 2]);

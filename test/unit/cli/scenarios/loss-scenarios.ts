@@ -45,6 +45,26 @@ export const LOSSES: Scenario[] = [
     },
   },
   {
+    name: "the parcel of a refunded order is shipped only with --force",
+    covers: ["retry that parent instead, or use --force"],
+    async run({ ledger, down, work, start, add, cli }) {
+      down.add("ship");
+      start({
+        async sale(_, { step }) {
+          await step.run("charge", work("charge"), { undo: work("refund") });
+          await step.call("parcel", { queueName: QUEUE, name: "parcel", opts: { jobId: "parcel", attempts: 1 } });
+        },
+        parcel: work("ship"),
+      });
+      await add("sale");
+      down.clear();
+      await cli("retry", "parcel");
+      expect(ledger).toEqual(["charge", "refund"]);
+      await cli("retry", "parcel", "--force");
+      expect(ledger).toEqual(["charge", "refund", "ship"]);
+    },
+  },
+  {
     name: "a failed rerun is removed with --force, without a refund",
     covers: ["is the failed rerun"],
     async run({ queue, ledger, down, start, add, advance, cli }) {

@@ -375,7 +375,7 @@ it("the dashboard and the command line say that a parent has given up on a job",
   });
   await place();
   const { id } = (await queue.searchJobs({ name: "pack" })).jobs[0]!;
-  expect(await get("retryPreview", { id })).toMatchObject([{ kind: "parent_gave_up" }]);
+  expect(await get("retryPreview", { id })).toMatchObject([{ kind: "parent_undone" }]);
   expect((await get("retryPreview", { id, isFlow: true })).message).toContain("undone or replaced");
   expect(await cli("retry", "shop", id, "--flow")).toMatchObject({
     code: 1,

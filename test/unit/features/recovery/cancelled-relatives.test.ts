@@ -111,7 +111,7 @@ it("skips the child of a removed parent that refunded in a catch block, until a 
   await queue.remove(id);
   expect(await recover()).toEqual([0, "rolled_back"]);
   down.add("ship");
-  await queue.retry("shipment");
+  await queue.retry("shipment", { force: true });
   await world.clock.advance(10);
   expect(await recover()).toEqual([1]);
 });

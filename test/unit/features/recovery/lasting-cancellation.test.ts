@@ -182,7 +182,7 @@ it("stops a failed descendant that was retried before its dead workflow was canc
   const id = await run("parent");
   await queue.pause();
   down.clear();
-  expect(await queue.retry("shipment")).toBe("ok");
+  expect(await queue.retry("shipment", { force: true })).toBe("ok");
   await queue.cancel(id);
   await queue.resume();
   await world.clock.advance("1m");
