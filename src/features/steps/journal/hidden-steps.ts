@@ -63,7 +63,7 @@ function inOtherBranches(entries: readonly StepEntry[]): Set<StepEntry> {
 }
 
 /** Traces which outcomes have led to which steps. */
-export function lineageOf(entries: readonly StepEntry[]): {
+function lineageOf(entries: readonly StepEntry[]): {
   /** Whether the handler awaited something else before it called the step, so that its cause is unknown. */
   readonly isDelayed: (step: StepEntry) => boolean;
   /** Some steps, and all that are known to have led to them. */

@@ -27,6 +27,7 @@ const RESOLVER = Symbol("resolver");
 export class StepPromise<Value = unknown> extends Promise<Value> {
   #onSubscribe: (() => void) | undefined;
   #awaits = 0;
+  #isCaught = false;
   readonly #groups: (readonly [fulfil: Resolver, reject: Resolver])[] = [];
   readonly #derived: StepPromise[] = [];
 
@@ -63,6 +64,18 @@ export class StepPromise<Value = unknown> extends Promise<Value> {
     return this.#awaits + this.#groups.length + this.#derived.length > 0;
   }
 
+  /** Whether code awaits it, alone or in a group that has not settled. */
+  get isAwaited(): boolean {
+    return (
+      !this.isAbandoned && (this.#awaits + this.#groups.length > 0 || this.#derived.some((each) => each.isAwaited))
+    );
+  }
+
+  /** Whether nothing would learn of its failure. */
+  get isDropped(): boolean {
+    return this.#awaits + this.#groups.length === 0 && !this.#isCaught && this.#derived.every((each) => each.isDropped);
+  }
+
   /** Whether it has subscribers, and all of them are groups that have settled without it. */
   get isAbandoned(): boolean {
     return (
@@ -92,6 +105,7 @@ export class StepPromise<Value = unknown> extends Promise<Value> {
     }, this.#onSubscribe);
     // Neither the combinator's read of `constructor` nor that of `super.then` was an `await`.
     this.#awaits = awaits;
+    this.#isCaught ||= typeof onRejected === "function";
     if (isGroup) this.#groups.push([joined(onFulfilled), joined(onRejected)]);
     else this.#derived.push(derived);
     return derived;

@@ -145,11 +145,13 @@ it.each([
   ["of a job that is put off", "closing@10", () => Promise.reject(new DelayedError("1h"))],
 ])("a function %s is aborted", async (_, trace, end) => {
   const t = await tracedFlow(({ step, note }) => {
-    void step.run(
-      "slow",
-      ({ signal }) =>
-        new Promise((resolve) => signal.addEventListener("abort", () => resolve(note(codeOf(signal.reason))))),
-    );
+    void step
+      .run(
+        "slow",
+        ({ signal }) =>
+          new Promise((resolve) => signal.addEventListener("abort", () => resolve(note(codeOf(signal.reason))))),
+      )
+      .catch(() => {});
     return step.sleep("rest", 10).then(end);
   });
   expect(await t.traceAfter(20)).toBe(trace);
