@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"046850cd20ac76f4"
+REVISION = b"8bd58bcc5de07c13"

@@ -17,7 +17,7 @@ export const completeStepCommand = defineJobCommand({
   summary: "finish a blocked step by hand",
   description:
     `${PAUSE_FIRST} This finishes the step.run that blocks a workflow, as if it had returned the result. ` +
-    "A queue with a codec needs --definitions.",
+    "A queue with a codec needs --definitions. For a step.wait, it discards the message that the wait cannot decode.",
   example: `complete-step orders order-4711 ship '{"parcel":"P7"}'`,
   isReadonly: false,
   declare: (command) =>
@@ -38,8 +38,8 @@ export const completeStepCommand = defineJobCommand({
 
 export const completeUndoCommand = defineJobCommand({
   name: "complete-undo",
-  summary: "finish a blocked undo by hand",
-  description: `${PAUSE_FIRST} This finishes the undo that blocks a workflow, as if it had returned.`,
+  summary: "finish a blocked or failed undo by hand",
+  description: `${PAUSE_FIRST} This finishes an undo that blocks a workflow or has failed its clean-up, as if it had returned.`,
   example: "complete-undo orders order-4711 charge",
   isReadonly: false,
   declare: (command) => command.argument("<step>", "step name"),

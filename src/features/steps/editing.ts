@@ -17,6 +17,8 @@ export {
   latest,
   type Named,
   NEVER,
+  releaseFollowersOfUndos,
+  type Updates,
   undoOf,
   wasUndoneAtDeath,
 } from "./repair/retry-updates.ts";

@@ -151,6 +151,11 @@ export function isTriesRecord(record: Bytes | false, failures: Bytes): boolean {
   return record !== false && record.indexOf(triesRecord(failures, "")) === 0;
 }
 
+/** Whether the field `clean_up` of a dead job says that its clean-up has failed, or was cut short. @inline */
+export function isFailedCleanUp(cleanUp: Bytes | false): boolean {
+  return cleanUp !== false && cleanUp !== "done";
+}
+
 /**
  * What the fields `state` and `clean_up` say of a job's undos: `none` are left, they are `due`, or they are only
  * `declared`, in which case a commit may have discarded them.
