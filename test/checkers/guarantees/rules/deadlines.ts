@@ -68,13 +68,11 @@ function hasFailed(facts: Facts, run: Run): boolean {
   if (run.outcome === "threw" || /job_timeout|cancelled/.test(run.abort?.code ?? "")) return true;
   // A sandbox that is busy at its timeout is terminated before it can report anything, or ends before it hears of it.
   const isSandboxed = facts.worker(run.worker)?.options?.["sandbox"] !== undefined;
-  // An attempt goes on until its output is stored, so a late timeout can fail one whose handler has just returned.
-  const outlastsHandler = facts.jobs.get(run.label)?.writes === true;
   const timeoutMs = timeoutOf(facts, run);
   // A workflow reports `suspended` before its first step, so only its next run shows by when it had ended.
   const next = facts.runsOf(run.id).find(({ start }) => start.order > run.start.order);
   const end = run.outcome === "suspended" ? (next?.start ?? NEVER) : (run.end ?? run.stop);
-  return (isSandboxed || outlastsHandler) && Number.isFinite(timeoutMs) && end.at - run.start.at >= timeoutMs;
+  return isSandboxed && Number.isFinite(timeoutMs) && end.at - run.start.at >= timeoutMs;
 }
 
 /** Neither waiting nor trouble on the server's side uses an attempt. */

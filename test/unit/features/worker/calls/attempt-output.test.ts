@@ -2,6 +2,7 @@
 
 import { expect, it, vi } from "vitest";
 import { OutputCommands } from "../../../../../src/features/output/output-commands.ts";
+import type { Handler } from "../../../../../src/index.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { codeOf } from "../../../../support/errors.ts";
 import { broken } from "../../../../support/worlds/remote-engine.ts";
@@ -66,4 +67,20 @@ it("with an async codec, only the oversized chunk is rejected, and the job waits
     "stored",
     "completed",
   ]);
+});
+
+it.each([
+  { delayMs: 1000, warnings: [] },
+  { delayMs: 7_200_000, warnings: [expect.stringContaining("could not store output") as unknown] },
+])("a handler that has returned in time completes, although its output takes $delayMs ms", async (row) => {
+  const { world, start, events, logger } = watchedWorker();
+  await world.add();
+  const encode = () => world.pause(row.delayMs);
+  const handler = vi.fn<Handler>((_, { output }) => void output("chunk"));
+  start(handler, { timeout: 30, codec: codecWith({ encode }) });
+  await world.advance(Math.min(row.delayMs, 3_600_000) - 1);
+  expect(events).toEqual([]);
+  await world.advance(100);
+  expect({ events, warnings: logger.messages("warn") }).toEqual({ events: ["completed"], warnings: row.warnings });
+  expect(handler).toHaveBeenCalledOnce();
 });
