@@ -40,5 +40,6 @@ export function recordUndo(journal: StepJournal, step: string, now: number): Cha
 export function isCleanUpSettled(journal: StepJournal): boolean {
   const isOpen = ([name, { inDoubt, undo }]: [string, StepEntry]) =>
     owesUndo(journal, name) || (inDoubt === true && undo !== true);
-  return !journal.fields.has(FIELD.cleanUpProblem) && ![...journal.entries].some(isOpen);
+  const hasOtherCause = journal.fields.has(FIELD.cleanUpProblem) || journal.fields.has(FIELD.commitsNamed);
+  return !hasOtherCause && ![...journal.entries].some(isOpen);
 }

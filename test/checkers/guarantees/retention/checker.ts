@@ -19,6 +19,7 @@ const OPTIONS: Readonly<Record<Death, JobOptions>> = {
   deadline: { delay: "1h", deadline: "1s" },
   workflow: {},
   kept: { removeOnFail: false },
+  owing: { removeOnFail: { age: "1h" } },
   cancellation: {},
 };
 
@@ -38,6 +39,10 @@ async function play({ episodes }: Program, build: Build, check: Check): Promise<
   const fail = () => Promise.reject(new Error("HTTP 503"));
   const handlers: Partial<Record<string, Handler>> = {
     workflow: (_, { step }) => step.run("call", fail),
+    owing(_, { step }) {
+      const reject = () => Promise.reject(new build.api.UnrecoverableError("No"));
+      return step.run("charge", reject, { undo: reject });
+    },
     cancellation: async (job, { step }) => {
       await step.run("cancel", () => queue.cancel(job.id).then(() => {}));
       await step.sleep("rest", "1h");
@@ -57,7 +62,7 @@ async function play({ episodes }: Program, build: Build, check: Check): Promise<
   async function checkFailures(): Promise<void> {
     const { dead } = await queue.getJobCounts("dead");
     for (const { id, death, at } of jobs) {
-      const mustStay = death === "kept" || world.clock.now() - at < WEEK_MS;
+      const mustStay = death === "kept" || death === "owing" || world.clock.now() - at < WEEK_MS;
       if (mustStay)
         check("recentFailuresStay", (await queue.getState(id)) === "dead", `a job is gone too early: ${death}`);
     }
@@ -92,5 +97,5 @@ async function play({ episodes }: Program, build: Build, check: Check): Promise<
 
 /** Whether such a job uses up the count of failures. */
 function isCounted(death: Death): boolean {
-  return death !== "kept" && death !== "cancellation";
+  return death !== "kept" && death !== "owing" && death !== "cancellation";
 }

@@ -4,8 +4,10 @@ import { Draw } from "../../runner/draw.ts";
 
 export const HOUR_MS = 3_600_000;
 
-/** How the jobs of an episode die. `kept` ones fail with `removeOnFail: false`. */
-export type Death = "error" | "expiry" | "deadline" | "workflow" | "kept" | "cancellation";
+const DEATHS = ["error", "expiry", "deadline", "workflow", "kept", "owing", "cancellation"] as const;
+
+/** How the jobs of an episode die. `kept` ones fail with `removeOnFail: false`, and `owing` ones with an age and a failed undo. */
+export type Death = (typeof DEATHS)[number];
 
 /** Some deaths, then an outage that kills many more jobs, then a quiet time. */
 export interface Episode {
@@ -19,7 +21,7 @@ export interface Episode {
 export function generateProgram(seed: number): Episode[] {
   const draw = new Draw(seed, HOUR_MS);
   return draw.times(2, 5, () => ({
-    deaths: draw.times(0, 12, () => draw.oneOf("error", "expiry", "deadline", "workflow", "kept", "cancellation")),
+    deaths: draw.times(0, 12, () => draw.oneOf(...DEATHS)),
     outageJobs: draw.oneOf(1, 4000, 9990, 10_500),
     quietMs: draw.oneOf(draw.ms(1, 100), draw.ms(166, 170), draw.ms(200, 400)),
     isWorkedOn: draw.chance(),

@@ -8,7 +8,7 @@ import type { Build } from "../../../servers/upgrade/release.ts";
 import type { Check } from "../../runner/checker.ts";
 import { runnerOf } from "../../runner/runner.ts";
 import { generateProgram, MINUTE_MS, type Program } from "./generator.ts";
-import { Cart, handlersOf, type Ledger } from "./shop.ts";
+import { Cart, CONVERTING_SCHEMAS, handlersOf, type Ledger } from "./shop.ts";
 
 const RETRY_MS_MAX = 10 * MINUTE_MS;
 const RETRIES_MS = 22 * 60 * MINUTE_MS;
@@ -24,7 +24,9 @@ async function play(program: Program, build: Build, check: Check): Promise<void>
   const ledger: Ledger = { isCorrected: false, effects: [], callTimes: [] };
   const handlers = handlersOf(program, ledger, tools);
   const options = { attempts, removeOnComplete: false, ...(ifExhausted && { workflows: { order: { ifExhausted } } }) };
-  const startWorkers = () => ["orders", "packing"].map((name) => world.worker(name, handlers, options));
+  const schemas = program.mistake === "transform" ? { schemas: CONVERTING_SCHEMAS } : {};
+  const startWorkers = () =>
+    ["orders", "packing"].map((name) => world.worker(name, handlers, { ...options, ...schemas }));
   const orders = world.queue("orders");
   const { id } = await orders.add("order", new Cart());
   const startedAt = world.clock.now();

@@ -4,7 +4,15 @@ import { Draw } from "../../runner/draw.ts";
 import { PACKING_PLACES } from "../packing.ts";
 
 export const MINUTE_MS = 60_000;
-const MISTAKES = ["no store", "timestamp", "rate", "lane conflict", "idempotencyKey", "count of lanes"] as const;
+const MISTAKES = [
+  "no store",
+  "timestamp",
+  "rate",
+  "lane conflict",
+  "idempotencyKey",
+  "count of lanes",
+  "transform",
+] as const;
 const REACTIONS = ["rejection", "rejection with a cause", "own error"] as const;
 const PLACES = [...PACKING_PLACES, "between steps"] as const;
 

@@ -1,6 +1,7 @@
 /** The code of a program, and the ledger of what it has done. */
 
-import type { Handler, JobOptions, Queue } from "../../../../src/index.ts";
+import { z } from "zod";
+import type { Handler, JobOptions, Queue, WorkerJob } from "../../../../src/index.ts";
 import type { Build } from "../../../servers/upgrade/release.ts";
 import { packIn } from "../packing.ts";
 import type { Program } from "./generator.ts";
@@ -28,7 +29,12 @@ export class Cart {
   }
 }
 
-const MISTAKES: Readonly<Record<Program["mistake"], (tools: Tools, data: Cart) => Promise<unknown>>> = {
+const IN_CENTS = z.object({ prices: z.array(z.number().transform((euros) => euros * 100)) });
+
+/** The workers' schemas for the mistake `transform`. */
+export const CONVERTING_SCHEMAS = { order: IN_CENTS, fulfil: IN_CENTS, pack: IN_CENTS };
+
+const MISTAKES: Readonly<Record<Program["mistake"], (tools: Tools, job: WorkerJob) => Promise<unknown>>> = {
   async "no store"({ build }) {
     await using queue = new build.api.Queue("audit");
     await queue.add("note", {});
@@ -38,7 +44,8 @@ const MISTAKES: Readonly<Record<Program["mistake"], (tools: Tools, data: Cart) =
   "lane conflict": ({ tenants }) => tenants.add("sync", {}, { deduplication: { id: "sync", policy: "singleton" } }),
   idempotencyKey: ({ tenants }) => tenants.add("sync", {}, { idempotencyKey: "sync" } as JobOptions),
   "count of lanes": async ({ tenants }) => Reflect.get(await tenants.getJobCounts(), "lanes") as unknown,
-  "lost part": async (_, cart) => await Promise.resolve(cart.total),
+  transform: (_, job) => job.updateData(job.data),
+  "lost part": async (_, { data }) => await Promise.resolve((data as Cart).total),
 };
 
 /** Returns the handlers of the workflows `order` and `fulfil`, and of the plain job `pack`. */
@@ -52,25 +59,25 @@ export function handlersOf(program: Program, ledger: Ledger, tools: Tools): Reco
     throw new tools.build.api.UnrecoverableError("Card declined", reaction === "rejection" ? {} : { cause });
   }
 
-  async function work(data: unknown): Promise<void> {
+  async function work(job: WorkerJob): Promise<void> {
     if (ledger.isCorrected) return;
     ledger.callTimes.push(tools.now());
-    let making = MISTAKES[program.mistake](tools, data as Cart);
+    let making = MISTAKES[program.mistake](tools, job);
     for (let count = 0; count < program.wrappers; count++)
       making = making.catch((cause: unknown) => Promise.reject(new Error("Could not pack", { cause })));
     await making.catch(reactTo);
   }
 
-  const packing = (data: unknown) => ({ work: () => work(data), ownAttempts, data });
+  const packing = (job: WorkerJob) => ({ work: () => work(job), ownAttempts, data: job.data });
   return {
-    async order({ data }, context) {
+    async order(job, context) {
       const { step } = context;
       if (program.hasVersion) await step.version(1);
       await step.run("charge", effect("charge"), { undo: effect("refund") });
-      await (place === "between steps" ? work(data) : packIn(place, context, packing(data)));
+      await (place === "between steps" ? work(job) : packIn(place, context, packing(job)));
       await step.run("ship", effect("ship"));
     },
-    fulfil: ({ data }, context) => packIn("step", context, packing(data)),
-    pack: ({ data }) => work(data),
+    fulfil: (job, context) => packIn("step", context, packing(job)),
+    pack: work,
   };
 }

@@ -79,6 +79,18 @@ it("a commit in doubt is still reported", async () => {
   expect(await read()).toMatchObject({ cleanUp: "done" });
 });
 
+it("a charge that a commit has kept from being undone is still reported", async () => {
+  const { queue, id, read, record } = await setup(async (step) => {
+    for (const item of ["a", "b"]) await step.run(`charge-${item}`, () => {}, { undo() {} });
+    await step.run("ship-a", () => {}, { commit: true });
+    await step.run("insure", () => {}, { undo: reject });
+    await ship(step);
+  });
+  expect(await record("insure")).toMatchObject({ cleanUp: "failed" });
+  await queue.retry(id, { cleanUp: true });
+  expect(await read()).toMatchObject({ cleanUp: "done" });
+});
+
 it("only an undo that is owed can be recorded, and a repeat is harmless", async () => {
   const { queue, id, record } = await setup(ship);
   for (const step of ["ship", "missing"]) await expect(record(step)).rejects.toMatchObject({ code: "invalid_step" });
