@@ -58,6 +58,7 @@ export type ErrorCode =
   | "uncheckable"
   | "not_paused"
   | "jobs_active"
+  | "not_erased"
   | "queue_changed"
   | "queue_absent"
   | "queue_unsound"
@@ -163,6 +164,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   uncheckable: { retryable: false },
   not_paused: { retryable: false },
   jobs_active: { retryable: false },
+  not_erased: { retryable: true },
   queue_changed: { retryable: true },
   queue_absent: { retryable: false },
   queue_unsound: { retryable: false },

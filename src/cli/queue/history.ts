@@ -1,7 +1,7 @@
 /** `echomq erase-history` and `echomq set-history`. Neither can be undone, so both ask first. */
 
 import { Argument, Option } from "commander";
-import type { HistorySubject } from "../../features/history/history-changes.ts";
+import type { HistorySubject } from "../../features/history/history-erasure.ts";
 import { quote } from "../../protocol/quote.ts";
 import { CliError } from "../cli-error.ts";
 import { defineQueueCommand } from "../connection/define-command.ts";
@@ -29,6 +29,7 @@ export const eraseHistoryCommand = defineQueueCommand<Confirming & Partial<Recor
     "It does not change the queue, so remove those jobs from it first.",
   example: "erase-history mail --tag user:7",
   isReadonly: false,
+  decrypts: true,
   usesHistory: true,
   mayBeAbsent: true,
   declare: (command) =>

@@ -5,6 +5,7 @@ import { withMember } from "../../core/engine/engine-view.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import type { QueuePlace } from "../command/queue-keys.ts";
 import type { HistoryTables } from "./history-tables.ts";
 
 /** The option `history`, opened. It connects on first use. */
@@ -30,6 +31,13 @@ export function withHistory(engine: Engine, history: History | undefined): Engin
 /** The history of a view from {@link withHistory}. */
 export function historyOf(engine: Engine): History | undefined {
   return Reflect.get(engine, HISTORY) as History | undefined;
+}
+
+/** Like {@link historyOf}, for a call that cannot do without. */
+export function requireHistory({ engine, queue }: QueuePlace): History {
+  const history = historyOf(engine);
+  if (history !== undefined) return history;
+  throw noDatabase(queue);
 }
 
 /** Returns a lease whose release also closes the history. */

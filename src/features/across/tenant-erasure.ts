@@ -1,0 +1,274 @@
+/**
+ * Erases a tenant: searches and removes until nothing is found, and waits in between for the jobs that must end first.
+ *
+ * A job that ends can add another, and adds a row to history. So history is erased between two searches that both find
+ * nothing.
+ */
+
+import { ifDenied } from "../../core/engine/connection-errors.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { isSharedMode } from "../../core/engine/shared-mode.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
+import { sleep } from "../../core/support/sleep.ts";
+import { canStall, timerTime } from "../../core/support/timer-time.ts";
+import { type JobPlace, keyOf, readEach } from "../command/job-place.ts";
+import type { QueuePlace } from "../command/queue-keys.ts";
+import { readQueueNames } from "../command/queue-names.ts";
+import { aliasText } from "../deduplication/dedup-name.ts";
+import { readAncestors, rowState } from "../flow/read/flow-parents.ts";
+import { RowErasure } from "../history/history-erasure.ts";
+import type { PastJob } from "../history/past-job.ts";
+import { decodeTags } from "../job/job-tags.ts";
+import type { QueueCore } from "../queue/queue.ts";
+import { CONTEXT } from "../queue/queue-context.ts";
+import type { JobSummary } from "../search/job-summary.ts";
+import { tagPages } from "../search/tag-pages.ts";
+import { currentStep } from "../steps/reading.ts";
+import { ErasurePass, type PassContext, type Start } from "./erasure-pass.ts";
+import { type Erasure, LISTED_MAX, notErasedError } from "./erasure-report.ts";
+import { hadChildren } from "./job-children.ts";
+import { eraseStaleTags, missingAmong } from "./job-traces.ts";
+import type { Member } from "./removal-batch.ts";
+import { type TenantFilter, whileAllHalted, wholeLanesOf } from "./tenant.ts";
+import { TenantSearch } from "./tenant-search.ts";
+
+/** Options of `erase`. */
+export interface EraseOptions {
+  /**
+   * How long to wait for handlers to stop and undos to run, once it has cancelled them all. Default: 30 s. In a step,
+   * whose worker may be needed for them, it is 0 without `force`. It is also 0 in a test world.
+   */
+  readonly timeout?: Duration | undefined;
+  /** After that wait, removes what is left, and lists the lost work in `givenUp` and `notRun`. Default `false`. */
+  readonly force?: boolean | undefined;
+}
+
+const TIMEOUT_MS_DEFAULT = 30_000;
+
+/** The wait between two looks at the jobs that are left doubles from the first value to the second. */
+const POLL_MS = { first: 25, max: 1000 };
+
+/** How many more searches may find jobs once waiting is over. The end of a job can release the next. */
+const LATE_SEARCHES = 3;
+
+/** `TenantJobs.erase` documents it. */
+export async function eraseTenant(
+  queues: readonly QueueCore[],
+  filters: readonly TenantFilter[],
+  options: EraseOptions,
+): Promise<Erasure> {
+  assertKnownOptions(options, { owner: "erase", known: ["timeout", "force"] });
+  const { force = false, timeout } = options;
+  assertBoolean(force, "force");
+  const givenMs = timeout === undefined ? undefined : durationMs(timeout, "timeout");
+  const done: Erasure = { jobs: 0, pastJobs: 0, schedulers: 0, givenUp: [], notRun: [], forcedCount: 0 };
+  const sources = queues.map((queue) => queue[CONTEXT]);
+  const engine = sources[0]?.engine;
+  if (engine === undefined) return done;
+  const stepKey = currentStep.getStore()?.key;
+  const mayWait = canStall(engine.ports.clock) && (stepKey === undefined || force);
+  const pairs = sources.flatMap((source) => filters.map((filter) => ({ source, filter })));
+  const searches = await readEach(pairs, ({ source, filter }) => TenantSearch.open(source, filter));
+  const spared = new Set((await findCaller(sources, stepKey)).map(keyOf));
+  const erasure = new TenantErasure({ engine, searches, spared, done });
+  const unchecked = await erasure.run({ force, timeoutMs: givenMs ?? (mayWait ? TIMEOUT_MS_DEFAULT : 0) });
+  for (const queue of queues) for (const lane of wholeLanesOf(filters)) await resetLane(queue, lane);
+  if (unchecked.length > 0) throw notErasedError(done, { left: [], leftCount: 0, unchecked });
+  return done;
+}
+
+interface ErasureParts extends Pick<PassContext, "spared" | "done"> {
+  readonly engine: Engine;
+  readonly searches: readonly TenantSearch[];
+}
+
+class TenantErasure implements PassContext {
+  readonly spared: ReadonlySet<string>;
+  readonly done: Erasure;
+  readonly changed = new Map<string, QueuePlace>();
+  readonly #engine: Engine;
+  readonly #searches: readonly TenantSearch[];
+  readonly #byQueue: ReadonlyMap<string, readonly TenantSearch[]>;
+  #pass: ErasurePass;
+  #isForced = false;
+
+  constructor({ engine, searches, spared, done }: ErasureParts) {
+    this.spared = spared;
+    this.done = done;
+    this.#engine = engine;
+    this.#searches = searches;
+    this.#byQueue = Map.groupBy(searches, ({ source }) => source.queue);
+    this.#pass = new ErasurePass(this, { isForced: false, earlier: undefined });
+  }
+
+  /** Returns the queues that it could not check completely. */
+  async run({ force, timeoutMs }: { readonly force: boolean; readonly timeoutMs: number }): Promise<string[]> {
+    await this.#removeSchedulers();
+    // Later searches hold nothing back, because the undos have to run.
+    let isEmpty = await whileAllHalted(this.#searches, () => this.#search());
+    const endsAt = timerTime(this.#engine.ports.clock) + timeoutMs;
+    for (let late = 0; ;) {
+      if (!isEmpty && !(await this.#waitForLeft(endsAt)) && ++late > LATE_SEARCHES) {
+        if (!force || this.#isForced) throw this.#notErased();
+        [this.#isForced, late] = [true, 0];
+      }
+      const isLast = isEmpty;
+      const counts = this.#searches.map(({ uncheckedCount }) => uncheckedCount);
+      isEmpty = await this.#search({ withPast: isLast });
+      if (!isLast || !isEmpty) continue;
+      await this.#finish();
+      const unsure = this.#searches.filter(({ uncheckedCount }, at) => uncheckedCount !== counts[at]);
+      return [...new Set(unsure.map(({ source }) => source.queue))];
+    }
+  }
+
+  placeOf(queue: string, from: QueuePlace): QueuePlace {
+    return this.#byQueue.get(queue)?.[0]?.source ?? (queue === from.queue ? from : { engine: from.engine, queue });
+  }
+
+  async isMatch(queue: string, job: JobSummary): Promise<boolean> {
+    for (const search of this.#byQueue.get(queue) ?? []) if (await search.isMatch(job)) return true;
+    return false;
+  }
+
+  onForced(job: JobPlace, list: "givenUp" | "notRun"): void {
+    const { id, queueName: queue } = job;
+    const loss = list === "givenUp" ? "whose clean-up is still owed" : "whose shields may not have run";
+    (this.#searches[0] as TenantSearch).source.logger.warn(`A forced erasure removes job ${id}, ${loss}.`, {
+      queue,
+      id,
+      consequence: "forced_erasure",
+    });
+    this.done.forcedCount += 1;
+    if (this.done[list].length < LISTED_MAX) this.done[list].push(job);
+  }
+
+  /** Starts the next pass, with the jobs that the last one has left. */
+  async #revisit(): Promise<ErasurePass> {
+    const earlier = this.#pass;
+    this.#pass = new ErasurePass(this, { isForced: this.#isForced, earlier });
+    await this.#pass.visit([...earlier.held.values()]);
+    await this.#pass.finish();
+    return this.#pass;
+  }
+
+  /** Returns whether there is time left, and nothing that needs a person. */
+  async #waitForLeft(endsAt: number): Promise<boolean> {
+    const { ports } = this.#engine;
+    const leftMs = () => endsAt - timerTime(ports.clock);
+    for (let ms = POLL_MS.first; this.#pass.mayProgress && leftMs() > 0; ms = Math.min(ms * 2, POLL_MS.max)) {
+      await sleep(ports.clock, Math.min(ms, leftMs()));
+      await this.#revisit();
+    }
+    // A worker in this process gets its turn.
+    await new Promise<void>((resolve) => ports.later(resolve));
+    return leftMs() > 0 && this.#pass.leftCount === 0;
+  }
+
+  /** Runs a pass over every queue. Returns whether it has found no job in memory. */
+  async #search({ withPast = false } = {}): Promise<boolean> {
+    const hadJobs = this.#pass.leftCount > 0;
+    const pass = await this.#revisit();
+    if (withPast) await this.#erasePast(pass);
+    let isEmpty = !hadJobs;
+    for (const search of this.#searches) {
+      const place = search.source;
+      for await (const page of search.jobs()) {
+        const found = page.filter(({ id }) => !this.spared.has(keyOf({ id, queueName: place.queue })));
+        isEmpty &&= found.length === 0;
+        const plain = found.filter(({ isPlain }) => isPlain);
+        await pass.batch.add(plain.map(({ id, state, tags }) => ({ id, place, state, tags, height: 0 })));
+        await pass.visit(found.filter(({ isPlain }) => !isPlain).map(({ id }) => ({ id, place })));
+      }
+    }
+    await pass.finish();
+    return isEmpty && pass.leftCount === 0;
+  }
+
+  /** Erases what is left of the jobs that are gone, and the schedulers that jobs have added meanwhile. */
+  async #erasePast(pass: ErasurePass): Promise<void> {
+    await this.#removeSchedulers();
+    for (const search of this.#searches) {
+      const place = search.source;
+      const rows = await RowErasure.open(place);
+      for await (const endings of rows === undefined ? [] : search.endings(rows)) {
+        const missing = new Set(await missingAmong(place, endings.map(idOf)));
+        // The next search finds such a job if it is still the tenant's.
+        this.done.pastJobs += (await rows?.eraseJobs(endings.map(idOf).filter((id) => !missing.has(id)))) ?? 0;
+        const gone = endings.filter(({ id }) => missing.has(id));
+        await pass.visit(gone.filter(hadChildren).map((job) => startOf(place, job)));
+        await pass.batch.add(gone.filter((job) => !hadChildren(job)).map((job) => goneJob(startOf(place, job))));
+      }
+    }
+    await pass.finish();
+    for (const { source: place, filter } of this.#searches) {
+      // Beside a lane, an entry does not say whose job it was.
+      if (filter.tag === undefined || filter.lane !== undefined) continue;
+      for await (const ids of tagPages(place.engine, place.keys.base, filter.tag))
+        await pass.batch.add((await missingAmong(place, ids)).map((id) => goneJob({ id, place })));
+    }
+    await pass.finish();
+  }
+
+  async #removeSchedulers(): Promise<void> {
+    for (const search of this.#searches)
+      for await (const id of search.schedulers())
+        if (await search.source.schedulers.removeJobScheduler(id)) this.done.schedulers += 1;
+  }
+
+  /** An earlier call may have erased the last row and crashed, so it purges even if this one has found nothing. */
+  async #finish(): Promise<void> {
+    const places = new Map(this.changed);
+    for (const { source, filter } of this.#searches) if (filter.lane !== undefined) places.set(source.queue, source);
+    for (const place of places.values()) await eraseStaleTags(place);
+    for (const { source } of this.#searches) places.set(source.queue, source);
+    const erasures = await readEach([...places.values()], (place) => RowErasure.open(place), 1);
+    for (const tables of new Set(erasures.map((rows) => rows?.tables))) await tables?.purge();
+  }
+
+  #notErased(): Error {
+    const { left, leftCount } = this.#pass;
+    const unsure = this.#searches.filter(({ uncheckedCount }) => uncheckedCount > 0);
+    const unchecked = [...new Set(unsure.map(({ source }) => source.queue))];
+    return notErasedError(this.done, { left, leftCount, unchecked });
+  }
+}
+
+function idOf({ id }: PastJob): string {
+  return id;
+}
+
+function startOf(place: QueuePlace, { id, fields }: PastJob): Start {
+  return { id, place, jobId: aliasText(fields.get("alias") ?? ""), tags: decodeTags(fields.get("tags") ?? "") };
+}
+
+function goneJob(start: Start): Member {
+  return { ...start, state: undefined, height: 0 };
+}
+
+/** Returns the job whose step has called, and its ancestors. A step's key starts with the job's ID. */
+async function findCaller(places: readonly QueuePlace[], stepKey: string | undefined): Promise<JobPlace[]> {
+  const id = stepKey?.split(":")[0];
+  const engine = places[0]?.engine;
+  if (id === undefined || engine === undefined) return [];
+  const names = new Set([
+    ...places.map(({ queue }) => queue),
+    ...((await readQueueNames(engine).catch(ifDenied)) ?? []),
+  ]);
+  for (const queueName of names)
+    if ((await rowState(engine, { id, queueName }).catch(ifDenied)) !== undefined)
+      return [{ id, queueName }, ...(await readAncestors(engine, { id, queueName }))];
+  return [];
+}
+
+/** A pause stays, so that a late job does not run. */
+async function resetLane(queue: QueueCore, name: string): Promise<void> {
+  const lane = queue.lane(name);
+  await lane.ordered(null);
+  await lane.limit(null);
+  await lane.weight(null);
+  if (isSharedMode(queue[CONTEXT].engine)) return;
+  await lane.rate(null);
+  await lane.maxWaiting(null);
+}

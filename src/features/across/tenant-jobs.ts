@@ -1,0 +1,126 @@
+/** Lists, pauses, cancels and erases one tenant's jobs in several open queues. No action is atomic. */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import { badOption } from "../admin/list-key.ts";
+import { readEach } from "../command/job-place.ts";
+import type { QueueCore } from "../queue/queue.ts";
+import { CONTEXT } from "../queue/queue-context.ts";
+import { cancelJobs } from "../search/cancel-jobs.ts";
+import { checkFilter, type JobFilter } from "../search/job-filter.ts";
+import type { JobSummary } from "../search/job-summary.ts";
+import type { SearchOptions, SearchPage } from "../search/search-jobs.ts";
+import type { Erasure } from "./erasure-report.ts";
+import { filtersOf, type Tenant, type TenantFilter, whileAllHalted, wholeLanesOf } from "./tenant.ts";
+import { type EraseOptions, eraseTenant } from "./tenant-erasure.ts";
+import { TenantSearch } from "./tenant-search.ts";
+
+/** Narrows a tenant's jobs. */
+export type TenantJobFilter = Omit<JobFilter, "tag" | "lane">;
+
+/** A job and its queue. */
+export interface TenantJob extends JobSummary {
+  readonly queueName: string;
+}
+
+/** What a cancellation has done. */
+export interface TenantCancellation {
+  readonly cancelled: number;
+  /** The jobs that go on, because an undo or a shield has added them. */
+  readonly spared: number;
+  /** The jobs that may be the tenant's, but whose data could not be checked without their queue's definition. */
+  readonly unchecked: number;
+}
+
+const JOBS_PER_PAGE = 1000;
+
+/** One tenant's jobs. The caller owns the queues. */
+export class TenantJobs {
+  readonly #queues: readonly QueueCore[];
+  readonly #filters: readonly TenantFilter[];
+
+  /** @throws EchoMQError `invalid_option`, `invalid_lane`, `unknown_option`. */
+  constructor(tenant: Tenant, queues: readonly QueueCore[]) {
+    this.#filters = filtersOf(tenant);
+    this.#queues = queues;
+  }
+
+  /** Like `searchJobs`, for one queue. It lists the lanes one after the other. */
+  async page(queue: QueueCore, filter: TenantJobFilter = {}, options: SearchOptions = {}): Promise<SearchPage> {
+    checkNarrowing(filter);
+    const [, index, inner] = /^(\d+):(.+)?$/s.exec(options.cursor ?? "0:") ?? [];
+    const at = Number(index);
+    const own = this.#filters[at];
+    if (own === undefined) throw badOption("cursor", options.cursor, "is not valid: pass the previous page's cursor");
+    const page = await queue.searchJobs({ ...filter, ...own }, { ...options, cursor: inner });
+    const next = at + 1 < this.#filters.length ? `${at + 1}:` : undefined;
+    return { ...page, cursor: page.cursor === undefined ? next : `${at}:${page.cursor}` };
+  }
+
+  async *jobs(filter: TenantJobFilter = {}): AsyncGenerator<TenantJob, void> {
+    checkNarrowing(filter);
+    for (const queue of this.#queues) {
+      let cursor: string | undefined;
+      do {
+        const page = await this.page(queue, filter, { cursor, limit: JOBS_PER_PAGE });
+        for (const job of page.jobs) yield { ...job, queueName: queue.name };
+        ({ cursor } = page);
+      } while (cursor !== undefined);
+    }
+  }
+
+  /** Yields the schedulers that add the tenant's jobs. */
+  async *schedulers(): AsyncGenerator<{ readonly queueName: string; readonly id: string }, void> {
+    for (const { source, filter } of this.#parts())
+      for await (const id of (await TenantSearch.open(source, filter)).schedulers())
+        yield { queueName: source.queue, id };
+  }
+
+  async pause(): Promise<void> {
+    await readEach(this.#lanes("pause"), (lane) => lane.pause());
+  }
+
+  async resume(): Promise<void> {
+    await readEach(this.#lanes("resume"), (lane) => lane.resume());
+  }
+
+  /** Halts all queues first. Otherwise the end of a job in one could start its parent in the next. */
+  async cancel(reason = ""): Promise<TenantCancellation> {
+    const parts = this.#parts();
+    const total = { cancelled: 0, spared: 0, unchecked: 0 };
+    await whileAllHalted(parts, async () => {
+      // A parent that loses a child before its own turn would count as failed.
+      for (const { source, filter } of parts)
+        total.cancelled += (await cancelJobs(source, { ...filter, state: "awaiting_children" }, { reason })).cancelled;
+      for (const { source, filter } of parts) {
+        const counts = await cancelJobs(source, filter, { reason });
+        total.cancelled += counts.cancelled;
+      }
+    });
+    return total;
+  }
+
+  async erase(options: EraseOptions = {}): Promise<Erasure> {
+    return await eraseTenant(this.#queues, this.#filters, options);
+  }
+
+  #parts() {
+    return this.#queues.flatMap((queue) => this.#filters.map((filter) => ({ source: queue[CONTEXT], filter })));
+  }
+
+  #lanes(action: string) {
+    const names = wholeLanesOf(this.#filters);
+    if (names.length === 0)
+      throw new EchoMQError(
+        "invalid_option",
+        `Only whole lanes can ${action}. Name the tenant by lane, without a tag.`,
+      );
+    return this.#queues.flatMap((queue) => names.map((name) => queue.lane(name)));
+  }
+}
+
+/** The tenant's own tag or lane would silently replace one in the filter. */
+function checkNarrowing(filter: TenantJobFilter): void {
+  checkFilter(filter);
+  for (const name of ["tag", "lane"])
+    if (name in filter) throw badOption(name, Reflect.get(filter, name), "belongs in the tenant, not in the filter");
+}

@@ -1,0 +1,86 @@
+/** Finds a tenant's jobs, past jobs and schedulers in one queue, including those whose data only implies it. */
+
+import { textOf } from "../../protocol/bytes.ts";
+import { tagIndexKey } from "../../transition/store/keys.ts";
+import { isImplicitName } from "../admin/hidden-jobs.ts";
+import { laneNameSnapshot } from "../command/lane-names.ts";
+import { LISTED_STATES } from "../command/state-names.ts";
+import type { RowErasure } from "../history/history-erasure.ts";
+import { type PastJob, storedJobOf } from "../history/past-job.ts";
+import type { QueueContext } from "../queue/queue-context.ts";
+import { readSchedulerPage } from "../scheduler/stored-schedulers.ts";
+import { BulkScan, type MatchPages } from "../search/bulk-scan.ts";
+import { ImpliedMatches } from "../search/implied-matches.ts";
+import type { JobSummary } from "../search/job-summary.ts";
+import { MatchSelector } from "../search/plain-jobs.ts";
+import type { TenantFilter } from "./tenant.ts";
+
+const SCHEDULERS_PER_PAGE = 1000;
+
+/** One of a tenant's filters, in one queue. */
+export class TenantSearch {
+  readonly source: QueueContext;
+  readonly filter: TenantFilter;
+  readonly #implied: ImpliedMatches;
+
+  private constructor(source: QueueContext, filter: TenantFilter, implied: ImpliedMatches) {
+    this.source = source;
+    this.filter = filter;
+    this.#implied = implied;
+  }
+
+  /**
+   * Without the definition, the workers say whether the queue derives lanes or tags. If none is listed, any queue that
+   * has some is assumed to.
+   */
+  static async open(source: QueueContext, filter: TenantFilter): Promise<TenantSearch> {
+    const possible = await ImpliedMatches.forAction(source, filter, { isThorough: true });
+    if (source.definition !== undefined) return new TenantSearch(source, filter, possible);
+    const known = await ImpliedMatches.forAction(source, filter);
+    const reach = {
+      derivesLanes: known.mayLackLane || (possible.mayLackLane && (await hasLanes(source))),
+      derivesTags: known.mayLackTag || (possible.mayLackTag && (await hasTags(source))),
+    };
+    return new TenantSearch(source, filter, new ImpliedMatches(source, filter, reach));
+  }
+
+  /** How often it has met a job whose data it could not test. */
+  get uncheckedCount(): number {
+    return this.#implied.uncheckedCount;
+  }
+
+  /** Yields the jobs in memory, in any state. */
+  jobs(): MatchPages {
+    const selector = new MatchSelector(this.source, this.filter, { implied: this.#implied });
+    return new BulkScan(selector).acrossStates(LISTED_STATES);
+  }
+
+  async isMatch(job: JobSummary): Promise<boolean> {
+    return (await this.#implied.select([job])).length > 0;
+  }
+
+  endings(rows: RowErasure): AsyncGenerator<PastJob[]> {
+    return rows.matches(this.filter, this.#implied);
+  }
+
+  /** Yields the IDs of the schedulers whose jobs match. */
+  async *schedulers(): AsyncGenerator<string> {
+    const { engine, queue } = this.source;
+    let cursor: string | undefined;
+    do {
+      const page = await readSchedulerPage(engine, queue, { cursor, limit: SCHEDULERS_PER_PAGE });
+      for (const { name, record } of page.stored)
+        if (await this.#implied.test(storedJobOf(record, "template"))) yield textOf(name);
+      ({ cursor } = page);
+    } while (cursor !== undefined);
+  }
+}
+
+async function hasTags({ engine, keys }: QueueContext): Promise<boolean> {
+  return (await engine.command(["EXISTS", tagIndexKey(keys.base)])) !== 0;
+}
+
+async function hasLanes({ engine, keys }: QueueContext): Promise<boolean> {
+  for await (const names of laneNameSnapshot(engine, keys)) if (!names.every(isImplicitName)) return true;
+  return false;
+}
