@@ -14,8 +14,6 @@ import { withoutRejectedValues } from "../../../protocol/mismatch-text.ts";
 import { printable } from "../../../protocol/printable.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { NAME_DEFAULT } from "../../../protocol/shared-values.ts";
-import { expiryKey } from "../../../transition/store/keys.ts";
-import { QueueKeys } from "../../command/queue-keys.ts";
 import type { SweepDeath } from "../../command/reply/job/sweep.generated.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { aliasText } from "../../deduplication/dedup-name.ts";
@@ -61,8 +59,6 @@ export class DeathReporter {
   /** Reports an attempt whose job is dead. With `isHeard`, a `failed` listener has got it, so it needs no log line. */
   reportAttempt(attempt: Attempt, cause: DeathCause, isHeard: boolean): void {
     const { id, name, lane, opts, bytes } = attempt.claimed;
-    if (attempt.workflow !== undefined)
-      this.#track(this.#warnOfLostUndos(id, isEchoMQError(cause.error, "clean_up_failed")));
     // The job's parents may have died with it, which only a sweep reports.
     this.#worker.pace.quietFor(0);
     if (!this.#worker.reporter.events.isHandled("dead")) {
@@ -82,31 +78,11 @@ export class DeathReporter {
       error: new EchoMQError("job_failed", text, { details: { id } }),
       hasFailedCleanUp: cleanUpOf("dead", cleanUp || undefined) === "failed",
     };
-    if (death.hasFailedCleanUp) this.#track(this.#warnOfLostUndos(id, true));
     if (!this.#worker.reporter.events.isHandled("dead")) {
       if (needsWarning(death)) this.#log(subject, describe(reason, text));
       return;
     }
     this.#track(this.#emit(subject, death));
-  }
-
-  /**
-   * Warns if an age in `removeOnFail` deletes a job whose clean-up has failed. Each job gets a line, even with
-   * listeners, because that line outlasts the only record of what is owed. `hasFailed` is used if the job is gone.
-   */
-  async #warnOfLostUndos(id: string, hasFailed: boolean): Promise<void> {
-    const { engine, queue: queueName, reporter } = this.#worker;
-    const expiry = () => engine.command(["ZSCORE", expiryKey(new QueueKeys(queueName).base), id]);
-    const at = await this.#inTime(expiry, undefined);
-    if (at === undefined || (at === null && !hasFailed)) return;
-    const { status } = (await this.#inTime(() => readMarks(engine, { id, queueName }), undefined)) ?? {};
-    const isLost = status === "gone" ? hasFailed : at !== null && status === "clean_up_failed";
-    if (!isLost) return;
-    const fate =
-      status === "gone"
-        ? "It has been deleted, so undo its steps by hand."
-        : `The age in removeOnFail deletes it at ${new Date(Number(at)).toJSON()}. Before then, follow what explain advises.`;
-    reporter.warn(`job ${id} has a failed clean-up. ${fate}`, { id });
   }
 
   /** The server can know more than the attempt: of a late cancellation, or of the child that began a clean-up. */
