@@ -12,9 +12,10 @@ export {
   TRY_MS_MAX,
   tryDelayMs,
 } from "./blocking/exhausted-steps.ts";
-export { isLastRun, limitOf, type RetryLimit, wouldUndo } from "./blocking/giving-up.ts";
+export { isLastRun, limitOf, owesAnyUndo, type RetryLimit, wouldUndo } from "./blocking/giving-up.ts";
 export { type Resumption, resume, resumptionOf } from "./blocking/operator-try.ts";
 export { diedOfReturned, outlivesReturned } from "./blocking/returned-failures.ts";
+export { reactedStep } from "./blocking/spent-calls.ts";
 export { CLEAN_UP_MS_DEFAULT } from "./clean-up/run-phases.ts";
 export { needsDeploy } from "./contract/needs-deploy.ts";
 export { parseChildError } from "./execution/child-outcome.ts";

@@ -23,6 +23,7 @@ export {
 } from "./journal/journal.ts";
 export { FIELD, PREFIX } from "./journal/journal-fields.ts";
 export { readEntries, readJournal, readOutline, withOutlineReader } from "./journal/journal-reader.ts";
+export { openFailure } from "./journal/sealed-fields.ts";
 export { readOwnChildren, StepCommands, type StoredJournal } from "./journal/step-commands.ts";
 export {
   awaitsRetry,

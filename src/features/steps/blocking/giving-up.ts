@@ -9,7 +9,7 @@
 
 import { owesUndo, type StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
-import type { FunctionEntry } from "../journal/step-entry.ts";
+import type { FunctionEntry, StepEntry } from "../journal/step-entry.ts";
 import { readBlock } from "./block-state.ts";
 
 /** What a workflow uses up before it gives up: the `attempts` that the user has set, or else its 22 hours of tries. */
@@ -23,11 +23,14 @@ export interface LimitedJob {
 
 /** Whether giving up could run an undo: the job's own, or that of a called job, which would be cancelled. */
 export function wouldUndo(journal: StepJournal): boolean {
-  for (const [name, { kind, state, hook }] of journal.entries) {
-    if (state === "waiting" && (kind === "call" || kind === "children")) return true;
-    if (hook !== true && owesUndo(journal, name)) return true;
-  }
-  return false;
+  const awaitsChildren = ({ kind, state }: StepEntry) =>
+    state === "waiting" && (kind === "call" || kind === "children");
+  return journal.entries.values().some(awaitsChildren) || owesAnyUndo(journal);
+}
+
+/** Whether the job has an undo of its own to run. A failure hook reverses nothing. */
+export function owesAnyUndo(journal: StepJournal): boolean {
+  return journal.entries.entries().some(([name, { hook }]) => hook !== true && owesUndo(journal, name));
 }
 
 /** The limit that holds now. A job that is already cleaning up has none, so its undos and hooks are never given up. */

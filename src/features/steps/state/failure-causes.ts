@@ -22,6 +22,8 @@ export function isInChain({ order, isInDoubt }: Cause, chain: CauseChain): boole
 export class FailureCauses {
   /** The failure that led to the latest outcome, or is that outcome. */
   current: Cause = NO_CAUSE;
+  /** The steps whose failure the handler has received. */
+  readonly failures: StepCall[] = [];
   /** Each delivered failure, with the one that its own step reacted to. */
   readonly #parents = new Map<number, Cause>();
   readonly #handled = new Set<number>();
@@ -30,8 +32,10 @@ export class FailureCauses {
     if (entry.kind !== "undo" && entry.kind !== "race") this.#handled.add(cause.order);
   }
 
-  noteDelivered({ entry, cause }: StepCall): void {
+  noteDelivered(call: StepCall): void {
+    const { entry, cause } = call;
     const { state, order = 0 } = entry;
+    if (state === "failed") this.failures.push(call);
     if (state === "failed") this.#parents.set(order, cause);
     this.current = state === "failed" ? { order, isInDoubt: false } : cause;
   }

@@ -10,6 +10,7 @@ import { assertWhole } from "../../../core/support/option-check.ts";
 import { arrayOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { StateAnswer } from "../../../protocol/registry.generated.ts";
+import { dataBytes } from "../../command/command-arguments.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import type { PriorityOptions } from "../../command/queue-order.ts";
 import { removeJob } from "../../flow/actions/flow-removal.ts";
@@ -27,6 +28,7 @@ import { lineText, storedLine } from "../../job/log-entries.ts";
 import { encodeProgress } from "../../payload/json-codec.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
+import type { StoredTexts } from "../../payload/stored-texts.ts";
 import { retrySingle } from "../../recovery/retry/single-retry.ts";
 
 /** The queue of the commands, and the worker's settings for what they write. */
@@ -102,9 +104,16 @@ export class WorkerCommands implements JobActions {
     return unlessStale(await this.#jobs.updateProgress(queue, id, bytes, token));
   }
 
-  async log(id: string, line: string, keep = KEEP_LOGS_DEFAULT, token?: number): Promise<number | "gone"> {
+  async log(
+    id: string,
+    line: string,
+    keep = KEEP_LOGS_DEFAULT,
+    token?: number,
+    texts?: StoredTexts,
+  ): Promise<number | "gone"> {
     const { queue, codec } = this.#source;
-    return unlessStale(await this.#jobs.addLog(queue, id, storedLine(line, codec.texts), keep, token));
+    const stored = storedLine(line, texts?.writerFor(dataBytes(line)) ?? codec.texts);
+    return unlessStale(await this.#jobs.addLog(queue, id, stored, keep, token));
   }
 }
 

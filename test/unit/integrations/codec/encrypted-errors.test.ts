@@ -237,8 +237,9 @@ describe("an encrypted error", () => {
     await first.close();
     const keyless = world.worker("q", order);
     await queue.send(id, "go");
-    await world.advance("2d");
+    await world.advance("2h");
     expect((await queue.explain(id)).text).toContain("encrypted under a key that this worker lacks");
+    expect((await queue.getJob(id))?.blocked?.reason).toBe("failing");
     await keyless.close();
     world.worker("q", order, { codec: optional });
     await world.advance("1h");

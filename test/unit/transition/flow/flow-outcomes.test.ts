@@ -260,6 +260,17 @@ it("only the current run forgets a child, and only a failed one", async () => {
   expect(await openCount()).toBe("2");
 });
 
+it("forgetting a required child erases only its failure", async () => {
+  await q.active(A);
+  await register("fp", B);
+  await q.act("FFAIL", { child_id: B, error: "boom", policy: "fp", parent_id: A });
+  expect(await q.edit("forget", A, B, 2)).toBe(0);
+  expect(await q.edit("forget", A, B, 1)).toBe(1);
+  expect(await q.hash(`job:${A}:failed`)).toEqual({});
+  expect(Object.keys(await q.hash(`job:${A}:children`))).toEqual([B]);
+  expect(await openCount()).toBe("1");
+});
+
 it("a parent abandons only the children whose first parent it is", async () => {
   await q.act("CHILD", { parent_id: A, policy: "fp", id: B });
   await q.act("CHILD", { parent_id: D, policy: "fp", id: C, rest: ["p", A, "", "fp", ""] });
