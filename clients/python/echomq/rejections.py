@@ -36,6 +36,7 @@ KINDS = {
     "moved": r"\AMOVED ",
     "try_again": r"\ATRYAGAIN",
     "unknown_command": "unknown command",
+    "script_denied": r"\A(?:ERR )?(?:ACL failure in script|The user executing the script can't)",
     "key_count": r"takes \d+ keys",
     "cluster_unavailable": r"\Amax number of clients| while the cluster is down",
 }

@@ -6,6 +6,8 @@ import { type ClientWorld, KEPT } from "../../support/worlds/client-world.ts";
 export interface OrderOptions {
   /** The options of the called job. */
   readonly opts?: JobOptions;
+  /** The options of its definition. */
+  readonly defaults?: Pick<JobOptions, "attempts" | "backoff" | "removeOnFail">;
   /** The workflow's queue. The default is not the client's. */
   readonly queueName?: string;
   readonly ifExhausted?: "block" | "dead";
@@ -28,10 +30,10 @@ export async function startOrder(
   world: ClientWorld,
   name: string,
   data: unknown,
-  { opts = {}, queueName = "shop", ifExhausted = "block" }: OrderOptions = {},
+  { opts = {}, defaults = {}, queueName = "shop", ifExhausted = "block" }: OrderOptions = {},
 ): Promise<Order> {
   const shop = defineQueue(queueName, { workflows: { order: { ifExhausted } } });
-  const models = defineQueue(world.queue.name, { jobs: { [name]: {} } });
+  const models = defineQueue(world.queue.name, { jobs: { [name]: {} }, defaultJobOptions: defaults });
   let isRefunded = false;
   const refund = () => {
     isRefunded = true;

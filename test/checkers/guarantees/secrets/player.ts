@@ -143,7 +143,26 @@ async function run(program: Program, stage: Stage, isEncrypted: boolean): Promis
   else if (program.operator === "cancel all") await queue.cancelJobs({ name: "job" }, { reason });
   else if (program.operator !== "nothing") await queue.cancel(id, reason, { force: program.operator === "force" });
   await observe(id);
+  const plain = { connection: options.connection, logger: SILENT };
+  const front = stage.closing(new api.Queue(`${stage.prefix}front`, plain));
+  const queues = { [queue.name]: { codec, defaultJobOptions: { attempts: 2, backoff: 100 } } };
+  stage.closing(new api.Worker(front.name, parentOf(program, queue.name, ledger), { ...plain, queues }));
+  await front.add("parent", {}, { attempts: 2, backoff: 100 });
+  await stage.sleep(50_000);
   return ledger;
+}
+
+function parentOf({ job, parent }: Program, queueName: string, { seen }: Ledger): Api.Handler {
+  return async (_, { step, children, log }) => {
+    const child = { queueName, name: "job", data: job };
+    await step.run("charge", () => {}, { undo() {} });
+    if (parent === "requires the child") return await children.run({ child });
+    return await step.call("child", child, { deadline: "20s" }).catch(async (error: Api.EchoMQError) => {
+      seen.push(comparable(error.message));
+      if (parent === "logs") return await log(inspect(error));
+      throw parent === "throws" ? error : new Error(`Refused: ${error.message}`);
+    });
+  };
 }
 
 /** What an operator reads of each job, in an order that does not depend on IDs. */

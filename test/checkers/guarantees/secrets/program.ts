@@ -24,12 +24,15 @@ export interface Program {
   readonly hasDeadline: boolean;
   /** What an operator does once nothing runs any more. */
   readonly operator: "nothing" | "cancel" | "force" | "cancel all" | "retry";
+  /** What a workflow without a codec, which runs the job once more as its child, does with that child's error. */
+  readonly parent: "throws" | "logs" | "rewords" | "requires the child";
 }
 
 export function generateProgram(seed: number): Program {
   const draw = new Draw(seed, 1);
   const operator = draw.oneOf("nothing", "cancel", "cancel", "force", "cancel all", "retry");
-  return { seed, job: drawSpec(draw, 0), hasDeadline: draw.chance(0.2), operator };
+  const [job, hasDeadline] = [drawSpec(draw, 0), draw.chance(0.2)];
+  return { seed, job, hasDeadline, operator, parent: draw.oneOf("throws", "logs", "rewords", "requires the child") };
 }
 
 function drawSpec(draw: Draw, depth: number): Spec {

@@ -10,7 +10,7 @@ import { checkSeeds } from "./checker.ts";
 const SITUATIONS = [
   ["a failing step", "a failing child", "a failing handler", "expired", "resume all", "retry each", "crash"],
   ["the old worker joins", "the old worker replaces", "completed", "cancelled", "deadline", "failed"],
-  ["refund", "void", "invoice", "notice", "a forced undo", "a rate limit"],
+  ["refund", "void", "invoice", "notice", "a forced undo", "a rate limit", "a child without attempts left"],
 ].flat();
 
 async function run(seeds: number[], isSandboxed: boolean): Promise<unknown[]> {

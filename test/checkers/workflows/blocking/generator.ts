@@ -41,6 +41,8 @@ export interface Program {
   readonly losesFirstReplies: boolean;
   /** Every provider refuses a step's first call with a rate limit, whose wait a crash or an old worker would lose. */
   readonly limitsFirstCalls: boolean;
+  /** The definition of the plain children has `attempts`, of which an old worker would undo an order. */
+  readonly limitsChildren: "and keeps them" | "and deletes them" | undefined;
   readonly hasAsyncCodec: boolean;
   readonly hasOrderedLanes: boolean;
   /** A worker dies after this many more commands. */
@@ -93,8 +95,14 @@ export function generateProgram(seed: number, isSandboxed: boolean): Program {
     action: oneOf("resume all", "retry each"),
     forcesUndos: chance(),
     limitsFirstCalls: false,
+    limitsChildren: undefined,
   };
-  return { ...program, limitsFirstCalls: program.crashes.length === 0 && program.oldWorker === undefined && chance() };
+  const isCurrent = program.oldWorker === undefined;
+  return {
+    ...program,
+    limitsFirstCalls: program.crashes.length === 0 && isCurrent && chance(),
+    limitsChildren: isCurrent && chance() ? oneOf("and keeps them", "and deletes them") : undefined,
+  };
 }
 
 /** The programs with one part or feature less. */
@@ -118,6 +126,7 @@ export function smallerPrograms(program: Program): Program[] {
     { hasAsyncCodec: false },
     { hasOrderedLanes: false },
     { limitsFirstCalls: false },
+    { limitsChildren: undefined },
     { crashes: [] },
     { forcesUndos: false },
     { oldWorker: undefined },

@@ -13,6 +13,14 @@ const MINUTE_MS = 60_000;
 /** The providers' clock moves in steps of at most this. */
 const TICK = 20;
 
+interface Notice {
+  readonly order: string;
+  readonly stopped: string | undefined;
+  readonly at: number;
+  /** It is about a plain child whose definition has `attempts`. */
+  readonly isOfLimitedChild: boolean;
+}
+
 /** What the rules judge. */
 export interface Outcome {
   readonly books: Books;
@@ -23,7 +31,7 @@ export interface Outcome {
   /** The jobs that are left in either queue. */
   readonly unfinished: string[];
   /** The worker events `blocked`, for an error. */
-  readonly notices: { readonly order: string; readonly stopped: string | undefined; readonly at: number }[];
+  readonly notices: Notice[];
   /** The orders whose tries had stopped when the operator came. */
   readonly stopped: string[];
   actedAt: number | undefined;
@@ -307,7 +315,11 @@ class Player {
     const { notices, books, seen } = this.#outcome;
     worker.on("blocked", ({ data }, _error, { reason, stopped, expected, child }) => {
       if (reason !== "failing") return void seen.add(`mismatch: ${reason}`);
-      notices.push({ order: (data as Order).id, stopped, at: books.now });
+      const { id, ship } = data as Order;
+      const isPlain = expected === undefined ? ship === "children" : expected === "invoice" || ship === "job";
+      const isOfLimitedChild = this.#program.limitsChildren !== undefined && child !== undefined && isPlain;
+      notices.push({ order: id, stopped, at: books.now, isOfLimitedChild });
+      if (isOfLimitedChild && stopped === "expired") seen.add("a child without attempts left");
       seen.add(stopped ?? `a failing ${child ? "child" : expected === undefined ? "handler" : "step"}`);
     });
   }

@@ -64,10 +64,13 @@ const RULES = {
       (call) => call.order !== order.id || call.lastAt - call.firstAt < 24 * HOUR || call.lastAt >= actedAt,
     ),
 
+  /** Only the `attempts` of a child's definition stop its tries sooner. */
   shortOutagesNeedNoOperator: ({ program, order, notices }) =>
     notices.every(
-      ({ order: id, stopped, at }) =>
-        id !== order.id || stopped !== "expired" || program.outages.some(({ from }) => at - from > 21 * HOUR),
+      ({ order: id, stopped, at, isOfLimitedChild }) =>
+        id !== order.id ||
+        stopped !== "expired" ||
+        program.outages.some(({ from }) => at - from > (isOfLimitedChild ? -1 : 21 * HOUR)),
     ),
 
   /** A worker that dies between a write and its event loses that event. */

@@ -1,5 +1,5 @@
 /**
- * The shop's providers, definitions and handlers, with default attempts. A sandbox loads this file on its own, so it
+ * The shop's providers, definitions and handlers. A sandbox loads this file on its own, so it
  * imports only types.
  */
 
@@ -66,7 +66,7 @@ function refuseOnce(api: typeof Api, { refusals }: Books, key: string): void {
   throw new api.RateLimitError(RATE_LIMIT_MS);
 }
 
-export function defineShop({ defineQueue, typed }: typeof Api, { hasAsyncCodec }: Program) {
+export function defineShop({ defineQueue, typed }: typeof Api, { hasAsyncCodec, limitsChildren }: Program) {
   const [data, empty] = [typed<Order>(), typed<undefined>()];
   const codec: Api.Codec = {
     name: "async",
@@ -75,6 +75,9 @@ export function defineShop({ defineQueue, typed }: typeof Api, { hasAsyncCodec }
   };
   const shared = hasAsyncCodec ? { codec } : {};
   const setting = { ifExhausted: "block" } as const;
+  const plain = limitsChildren
+    ? { data, opts: { attempts: 3, removeOnFail: limitsChildren === "and deletes them" } }
+    : { data };
   return {
     orders: defineQueue("orders", {
       workflows: { order: { data, messages: { approve: empty, reject: empty }, ...setting } },
@@ -82,7 +85,7 @@ export function defineShop({ defineQueue, typed }: typeof Api, { hasAsyncCodec }
     }),
     parts: defineQueue("parts", {
       workflows: { charge: { data, ...setting }, ship: { data, ...setting } },
-      jobs: { parcel: { data }, invoice: { data } },
+      jobs: { parcel: plain, invoice: plain },
       ...shared,
     }),
   };

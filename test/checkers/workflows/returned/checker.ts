@@ -9,12 +9,17 @@ import { runnerOf } from "../../runner/runner.ts";
 import { generateProgram, type Program } from "./generator.ts";
 import { play, type View } from "./player.ts";
 
+const NO_REFUND = "an ordinary returned failure neither ships nor refunds";
+
 export const { checkSeeds } = runnerOf({
   generate: generateProgram,
   async play(program, build: Build, check) {
     const [rule, expected] = await expectationOf(program, build);
     const seen = await play(program, "return", build);
     check(rule, isDeepStrictEqual(seen, expected), JSON.stringify({ expected, seen }));
+    if (rule !== NO_REFUND || !blocksIfThrown(program)) return;
+    const thrown = await play(program, "throw", build);
+    check("nor do the attempts of a child's definition", isDeepStrictEqual(thrown, expected), JSON.stringify(thrown));
   },
 });
 
@@ -29,5 +34,11 @@ async function expectationOf(program: Program, build: Build): Promise<[rule: str
     ending === "cancellation"
       ? { status: "dead", effects: "charge,refund" }
       : { status: "completed", effects: place === "handler" ? "charge" : "charge,ship" };
-  return ["an ordinary returned failure neither ships nor refunds", [{ status: "alive", effects: "charge" }, end]];
+  return [NO_REFUND, [{ status: "alive", effects: "charge" }, end]];
+}
+
+/** Whether the attempts of the order's child are those of its definition, and errors block the order. */
+function blocksIfThrown({ areAttemptsDefined, ownAttempts, ifExhausted, workerAttempts }: Program): boolean {
+  const errorsBlock = ifExhausted === undefined ? workerAttempts > 1 : ifExhausted === "block";
+  return areAttemptsDefined && ownAttempts !== undefined && errorsBlock;
 }

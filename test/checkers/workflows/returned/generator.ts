@@ -19,6 +19,8 @@ export interface Program {
   readonly workerAttempts: number;
   /** The `attempts` of the step or the plain job that returns the value. */
   readonly ownAttempts: number | undefined;
+  /** Whether those are in the definition of the plain job, and not in the call. */
+  readonly areAttemptsDefined: boolean;
   /** The times for which the function returns the value. After each, new workers take over. */
   readonly waitsMs: readonly number[];
   readonly ending: "repair" | "cancellation";
@@ -39,5 +41,6 @@ export function generateProgram(seed: number): Program {
     // The longest wait outlasts the 22 hours of automatic retries.
     waitsMs: draw.times(1, 2, (at) => (at === 0 && draw.chance(0.1) ? draw.ms(1500, 1800) : draw.ms(5, 60))),
     ending: place === "undo" || draw.chance(0.7) ? "repair" : "cancellation",
+    areAttemptsDefined: (place === "called job" || place === "child") && draw.chance(),
   };
 }

@@ -30,7 +30,10 @@ export async function play(program: Program, manner: Manner, build: Build): Prom
 
   const handlers = handlersOf(program, { build, effects, work: program.isAsync ? async () => await work() : work });
   const options = { attempts, removeOnComplete: false, ...(ifExhausted && { workflows: { order: { ifExhausted } } }) };
-  const startWorkers = () => ["orders", "packing"].map((name) => world.worker(name, handlers, options));
+  const { areAttemptsDefined, ownAttempts } = program;
+  const defaultJobOptions = areAttemptsDefined && ownAttempts !== undefined ? { attempts: ownAttempts } : {};
+  const queues = { packing: { defaultJobOptions } };
+  const startWorkers = () => ["orders", "packing"].map((name) => world.worker(name, handlers, { ...options, queues }));
   const orders = world.queue("orders");
   const { id } = await orders.add("order", {});
 
@@ -63,7 +66,7 @@ function valueOf({ value }: Program, { api }: Build): Error | Response {
 }
 
 function handlersOf(
-  { place, hasUndo, ownAttempts }: Program,
+  { place, hasUndo, ownAttempts, areAttemptsDefined }: Program,
   { build, effects, work }: { build: Build; effects: string[]; work: () => unknown },
 ): Record<string, Handler> {
   const effect = (name: string) => () => void effects.push(name);
@@ -76,7 +79,7 @@ function handlersOf(
         await step.run("pack", () => {}, { undo: work });
         throw new build.api.UnrecoverableError("Fraud");
       }
-      await packIn(place, context, { work, ownAttempts });
+      await packIn(place, context, { work, ownAttempts: areAttemptsDefined ? undefined : ownAttempts });
       return await step.run("ship", effect("ship"));
     },
     fulfil: (_, context) => packIn("step", context, { work, ownAttempts }),

@@ -103,6 +103,31 @@ export const CALLED_JOBS: readonly Scenario[] = [
     },
   },
   {
+    title: "a called job that is deleted after the attempts of its definition blocks its workflow",
+    expected: [{ blocked: "expired", isRefunded: false }, 2],
+    async run(world) {
+      const defaults = { ...NO_WAIT, attempts: 2, removeOnFail: true };
+      const { child, ending } = await startOrder(world, "run", FAILING, { defaults });
+      world.work();
+      return [await ending(), world.runs(child)];
+    },
+  },
+  {
+    title: "a child waits for a missing ACL rule, unless its handler's own client lacks that",
+    expected: [
+      { state: "scheduled", runs: 1, retry: "in 5 to 10 minutes" },
+      { state: "dead", runs: 1 },
+    ],
+    async run(world) {
+      await world.server.command("ACL", "SETUSER", "guest", "on", ">secret", "~none", "&*", "+@all");
+      const url = world.server.url.replace("//", "//guest:secret@");
+      const kept = await startOrder(world, "add", { url }, NOT_BLOCKING);
+      const failed = await startOrder(world, "cache", { url }, { ...NOT_BLOCKING, queueName: "other" });
+      world.work({ attempts: 1 });
+      return [await world.outcome(kept.child), await world.outcome(failed.child)];
+    },
+  },
+  {
     title: "a called job dies of an UnrecoverableError, which undoes its workflow",
     expected: [
       { state: "dead", runs: 1 },
