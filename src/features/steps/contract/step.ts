@@ -177,8 +177,9 @@ export interface Step {
   /**
    * Adds a child job, suspends this job until it finishes, and returns its result.
    *
-   * A child that is invalid or keeps failing blocks this job. A plain child job dies of
-   * repeated errors only if it has its own `attempts`, which includes those from `defaultJobOptions`.
+   * A child that is invalid or keeps failing blocks this job. A plain child job dies of repeated errors only if it has
+   * its own `attempts`. If those come from its definition and you do not catch the error, this job is blocked instead
+   * of running undos. To give up then, write `attempts` in the child's options.
    *
    * @throws EchoMQError `step_failed` if the child dies, is removed or misses its deadline. Under
    *   `ifExhausted: "dead"`, also if it is invalid or has used its worker's attempts.
