@@ -9,6 +9,7 @@ export {
   byStart,
   counterOf,
   entryField,
+  hasReturned,
   hasUndos,
   internalName,
   isOver,

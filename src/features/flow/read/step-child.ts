@@ -11,3 +11,6 @@ export function stepChildKey(token: number, count: number): string {
 export function isStepChild({ key, policy }: { readonly key: string | undefined; readonly policy: string }): boolean {
   return policy === "ignore" && /^step:\d+:\d+$/.test(key ?? "");
 }
+
+/** Starts the journal field of a parent that waits for a child even when it is cancelled. The child's ID follows. */
+export const IRREVOCABLE_PREFIX = "w:owed:";
