@@ -48,6 +48,9 @@ export interface StepRunOptions<Result = unknown> {
    * Marks the point of no return. Once the function has returned, neither this step nor one that had ended before it
    * was called is undone. Give it an `undo` for the time until then, because a call whose reply is lost may have gone
    * through. Adding or removing it needs no version guard.
+   *
+   * It also covers the earlier steps of other branches and items. If the job then gives up, its clean-up fails and
+   * names those that it can recognise. Give each item a child workflow.
    */
   readonly commit?: boolean | undefined;
   /**
@@ -229,7 +232,7 @@ export interface Step {
    * An undo that keeps throwing blocks the job and is retried.
    *
    * @throws EchoMQError `step_failed` if an undo throws `UnrecoverableError` or uses up its `undoAttempts`.
-   *   The other undos have still run.
+   *   The other undos have still run. It also throws that if a commit has covered a step of another branch or item.
    */
   rollback(name: string): Promise<void>;
   /**
@@ -244,6 +247,13 @@ export interface Step {
   /**
    * Runs steps that a cancellation must not interrupt. It waits until `work` has finished. After a cancellation, a step
    * outside a shield does not run, and fails the clean-up.
+   *
+   * If its first step is a `commit`, it does not start in a cancelled job, unless the calling code has received the
+   * cancellation. The clean-up then fails and names that step, unless the job was undone and the commit directly
+   * follows an unshielded step, outside any `catch` or `finally` block. To find that out, the handler is replayed once
+   * more.
+   *
+   * A shielded commit that has started and has no `undo` waits out an outage, even after a cancellation or a deadline.
    */
   shield<Result>(work: (step: Step) => Result): Promise<Awaited<Result>>;
   /**

@@ -89,6 +89,12 @@ export function failedEntry<Entry extends FallibleEntry>(entry: Entry, finishedA
   return { ...withFailure(entry, { startedAt: entry.startedAt, finishedAt, error }), state: "failed" };
 }
 
+/** Whether the latest failure of a step is an `UnrecoverableError`. */
+export function wasRejected({ failures }: StepEntry): boolean {
+  const error = failures?.at(-1)?.error;
+  return error?.name === "UnrecoverableError" || error?.extendsUnrecoverable === true;
+}
+
 /** The error that a failed step throws. */
 export function stepFailed(stepName: string, { kind, failures = [], failed = 1, child }: StepEntry): EchoMQError {
   const step = publicName(stepName);

@@ -68,10 +68,14 @@ it("the clean-up that follows a forced cancellation still names it", async () =>
   expect(namedIn((await after("1m")).lastError)).toBe('"charge-b"');
 });
 
-it("a rollback throws", async () => {
-  const { after } = await startOrder((t) => Promise.resolve(branches(t)).catch(() => t.step.rollback("back")));
-  const { state, lastError } = await after("1m");
+it("a rollback throws, until an operator has checked it", async () => {
+  const order = await startOrder((t) => Promise.resolve(branches(t)).catch(() => t.step.rollback("back")));
+  const { state, lastError } = await order.after("1m");
   expect({ state, named: namedIn(lastError) }).toEqual({ state: "dead", named: '"amex"' });
+  await order.queue.retry(order.id, { cleanUp: true });
+  await order.after("1m");
+  await order.queue.retry(order.id, { fromStep: "back" });
+  expect((await order.after("1m")).state).toBe("completed");
 });
 
 it.each<[string, Code]>([

@@ -21,6 +21,10 @@ async function cancelled(code: Code) {
 describe("a shield that opens with a commit", () => {
   it.each<[string, Code]>([
     ["follows an undone step", (t) => reserve(t).then(() => pay(t))],
+    [
+      "is beside a branch that goes on",
+      (t) => Promise.all([load(t).then(() => stay(t)), reserve(t).then(() => pay(t))]),
+    ],
     ["is nested", (t) => reserve(t).then(() => t.step.shield(() => pay(t)))],
     ["is in a try block", (t) => reserve(t).then(() => pay(t).finally(() => t.step.shield(() => load(t))))],
     [
@@ -169,4 +173,23 @@ describe("a shielded commit that has started", () => {
     await after(queue.retry(id));
     expect(done).toEqual(["charge", "ship"]);
   });
+});
+
+it.each<[string, string, object]>([
+  ["is named", "failed", {}],
+  ["is not named if it has an undo", "done", { undo() {} }],
+  ["is not named if it has its own attempts", "done", { attempts: 3, backoff: "40s" }],
+])("other shielded work that a cancellation gives up %s", async (_, cleanUp, options) => {
+  const { place, queue, clock, read, after, down, done } = blockingShop(async (step, { charge, work }) => {
+    await charge();
+    await step.shield((own) => own.run("ship", work("ship"), options));
+  });
+  const id = await place();
+  await queue.cancel(id);
+  await clock.advance("11m");
+  const job = await read(id);
+  expect([job.cleanUp, job.lastError?.includes('work of "ship"')]).toEqual([cleanUp, cleanUp === "failed"]);
+  down.clear();
+  if (cleanUp === "failed") await after(queue.retry(id, { cleanUp: true }));
+  expect({ done, cleanUp: (await read(id)).cleanUp }).toEqual({ done: ["charge", "refund"], cleanUp: "done" });
 });
