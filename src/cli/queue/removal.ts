@@ -24,10 +24,10 @@ import { inSlices } from "../terminal/sliced-work.ts";
 /** The option that lets a bulk action on scheduled jobs include workflows in progress. */
 export const SUSPENDED_OPTION = ["--suspended", "include workflows in progress, which have started a step"] as const;
 
-/** The option that lets a bulk removal include workflows that owe an undo. */
+/** The option that lets a bulk removal include workflows that owe an undo, and owed jobs. */
 export const FORCE_OPTION = [
   "--force",
-  "include workflows whose undos have failed or not run, and never will",
+  "include jobs that undos or shields have added, and workflows whose undos have failed or not run",
 ] as const;
 
 /** Options shared by removal commands. */

@@ -4,11 +4,14 @@
  */
 
 import { bytesFrom, textOf } from "../../protocol/bytes.ts";
+import { readEach } from "../command/job-place.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
+import type { RuleSource } from "../search/implied-matches.ts";
 import type { History } from "./history.ts";
 import { linkRows } from "./history-link.ts";
 import { type HistoryRow, pastJobOf, rowOf, rowsOf } from "./history-row.ts";
 import { isFault, type Owner } from "./history-tables.ts";
+import { addImpliedFields } from "./implied-fields.ts";
 import { type HistoryStatus, SnapshotCommands } from "./snapshot-commands.ts";
 import type { Snapshot } from "./snapshot-reader.ts";
 
@@ -25,10 +28,11 @@ const OUT_OF_ORDER = "The server has lost writes and its clock has gone back, so
  * whether it has saved them all.
  */
 export async function saveSnapshots(
-  { engine, queue }: QueuePlace,
+  place: QueuePlace | (QueuePlace & RuleSource),
   history: History,
   { status, goesOn = () => true }: { readonly status: HistoryStatus; readonly goesOn?: () => boolean },
 ): Promise<{ readonly owner: Owner; readonly isDone: boolean }> {
+  const { engine, queue } = place;
   const commands = new SnapshotCommands(engine, queue);
   let owner = await linkRows({ engine, queue }, history, status);
 
@@ -39,6 +43,7 @@ export async function saveSnapshots(
       const page = await commands.readAfter(last);
       if ((page[0]?.sequence ?? Infinity) > status.lastSequence) break;
       pages.push(page.map(({ entry }) => ({ entry })));
+      if ("codec" in place) await readEach(page, (job) => addImpliedFields(place, job));
       rows.push(...(await rowsOf(page, engine.ports)));
       for (const snapshot of page) [bytes, last] = [bytes + snapshot.bytes, snapshot.sequence];
     }

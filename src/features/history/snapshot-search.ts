@@ -1,12 +1,13 @@
 /** Searches the snapshots, which have no index. An entry has the time, so only those in range are looked at. */
 
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
-import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
+import { NAME_DEFAULT, NAME_LANE_PREFIX } from "../../protocol/shared-values.ts";
 import { snapshotKey } from "../../transition/store/keys.ts";
 import { listOf } from "../command/command-reply.ts";
 import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import { decodeTags } from "../job/job-tags.ts";
 import { schedulerIdOf } from "../job/stored-options.ts";
+import type { DataRules, RuleSource } from "../search/implied-matches.ts";
 import type { RowFilter } from "./history-listing.ts";
 import type { RowPage } from "./history-tables.ts";
 import { SnapshotCommands } from "./snapshot-commands.ts";
@@ -17,7 +18,7 @@ const LISTED_MAX = 500;
 
 /** Looks at up to `most` snapshots next to the filter's cursor, and reads those that may match. */
 export async function searchSnapshots(
-  { engine, queue }: QueuePlace,
+  { engine, queue, rules }: QueuePlace & Pick<RuleSource, "rules">,
   filter: RowFilter,
   most: number,
 ): Promise<RowPage> {
@@ -26,7 +27,7 @@ export async function searchSnapshots(
   // A sequence number is at least its time in µs.
   const after = `(${Math.max(since * 1000 - 1, isDescending ? 0 : cursor)}`;
   const range = isDescending ? [`(${cursor}`, after, "BYSCORE", "REV"] : [after, "+inf", "BYSCORE"];
-  const [field, test] = narrowestTest(filter) ?? [];
+  const [field, test] = narrowestTest(filter, rules) ?? [];
   let end: Pick<RowPage, "cursor" | "scanned"> = { cursor: undefined };
 
   /** One without a state has just been dropped, which `readSnapshots` must find out. */
@@ -47,10 +48,15 @@ export async function searchSnapshots(
   return { ...end, jobs: snapshots, ...(hasMore && { cursor: snapshots.at(-1)?.sequence }) };
 }
 
-/** A field that no retry changes, and a test of its value. */
-function narrowestTest({ tag, scheduler, lane, name }: RowFilter): [string, (value?: Bytes) => boolean] | undefined {
-  if (tag !== undefined) return ["tags", (tags = "") => decodeTags(tags).includes(tag)];
+/** A field that no retry changes, and a test of its value. A job's data may imply the lane or tags that it lacks. */
+function narrowestTest(
+  { tag, scheduler, lane, name }: RowFilter,
+  { laneOf, tagsOf }: DataRules = {},
+): [string, (value?: Bytes) => boolean] | undefined {
+  if (tag !== undefined)
+    return ["tags", (tags = "") => (tags === "" ? tagsOf !== undefined : decodeTags(tags).includes(tag))];
   if (scheduler !== undefined) return ["opts", (opts = "") => schedulerIdOf(opts) === scheduler];
-  if (lane !== undefined) return ["group", (group = "") => textOf(group) === lane];
+  const mayMove = (group: Bytes) => laneOf !== undefined && (group === "" || group.startsWith(NAME_LANE_PREFIX));
+  if (lane !== undefined) return ["group", (group = "") => textOf(group) === lane || mayMove(group)];
   return name === undefined ? undefined : ["name", (stored = NAME_DEFAULT) => textOf(stored) === name];
 }

@@ -1,5 +1,5 @@
 /**
- * Finds a job that lacks a tag which its data implies. A call by that tag, such as a cancellation, silently misses it.
+ * Finds a job that lacks a tag which its data implies. A search or a message by that tag silently misses it.
  */
 
 import { loggedHeadline } from "../../core/support/logged-error.ts";
@@ -31,7 +31,7 @@ export async function warnOfMissingTags({ engine, queue, tagsOf, warn }: TagChec
   const tag = implied.find((each) => !stored.includes(each));
   if (state === undefined || tag === undefined) return;
   warn(
-    `job ${id} lacks the tag ${quote(tag)} that its data implies, so cancelJobs and sendToJobs by that tag miss it. ` +
+    `job ${id} lacks the tag ${quote(tag)} that its data implies, so searchJobs and sendToJobs by that tag miss it. ` +
       "A job gets tags only when it is added: cancel it, and add it again with the queue's definition.",
     { id, tag },
   );

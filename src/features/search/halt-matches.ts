@@ -13,20 +13,30 @@ import type { ScanSource } from "./job-selector.ts";
 /** A halt outlasts three late renewals. */
 const RENEWAL_MS = HALT_MS / 4;
 
+/** The holder of the halts that outlast a request. Any process may serve the next page, so they share it. */
+const PAGES_HOLDER = "pages";
+
+/** Whether a filter can match ready jobs of a tag or lane. A halt for any other would have to cover the whole queue. */
+export function isHalting(filter: JobFilter): boolean {
+  const { id, lane = "", tag = "" } = filter;
+  return id === undefined && lane + tag !== "" && checkFilter(filter).includes("pending");
+}
+
 /**
- * Runs `action` under a halt, if the filter can match ready jobs of a tag or lane. For any other filter, the halt would
- * have to cover the whole queue.
+ * Runs `action` under a halt, if the filter {@link isHalting}. While `hasNextPage` holds for its result, the halt stays
+ * for the next call to renew. If none comes, it expires.
  */
 export async function whileHalted<Result>(
   { engine, queue, logger }: ScanSource & { readonly logger: Logger },
   filter: JobFilter,
   action: () => Promise<Result>,
+  hasNextPage?: (result: Result) => boolean,
 ): Promise<Result> {
-  const { id, lane = "", tag = "" } = filter;
-  if (id !== undefined || lane + tag === "" || !checkFilter(filter).includes("pending")) return await action();
+  if (!isHalting(filter)) return await action();
+  const { lane = "", tag = "" } = filter;
   const keys = new QueueKeys(queue);
   const { ports } = engine;
-  const holder = `${ports.clock.now()}:${ports.random()}`;
+  const holder = hasNextPage ? PAGES_HOLDER : `${ports.clock.now()}:${ports.random()}`;
   const subject = [holder, bytesOf(lane), bytesOf(tag)];
   const send = (halted: "on" | "off") => engine.act("HALT", [haltsKey(keys.base), keys.base], [...subject, halted]);
   try {
@@ -49,18 +59,18 @@ export async function whileHalted<Result>(
     planRenewal();
   };
   // A halt that cannot be ended expires.
-  const end = async (): Promise<void> => {
+  const end = async (halted: "on" | "off"): Promise<void> => {
     timer?.cancel();
     await renewal;
-    await send("off").catch(() => undefined);
+    await send(halted).catch(() => undefined);
   };
   planRenewal();
   await requestRecall(engine, keys);
   const result = await action().catch((error: unknown) => {
     // The server may be unreachable, and the caller has waited for it once already.
-    void end();
+    void end("off");
     throw error;
   });
-  await end();
+  await end(hasNextPage?.(result) === true ? "on" : "off");
   return result;
 }

@@ -6,6 +6,7 @@
  */
 
 import { ifDenied } from "../../core/engine/connection-errors.ts";
+import type { Logger } from "../../core/engine/ports.ts";
 import { unlessThrown } from "../../core/support/unless-thrown.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -77,6 +78,10 @@ export class ImpliedMatches {
   readonly isThorough: boolean;
   /** The jobs that may match, but whose data could not be tested: the caller lacks the definition or a codec's key. */
   uncheckedCount = 0;
+  /** Whether the search for such jobs has ended at its limit, so that there may be more. */
+  hasStoppedEarly = false;
+  /** Whether a job has lacked the tags that its data implies, whichever those are. */
+  hasMetUntagged = false;
   readonly #source: ScanSource;
   readonly #filter: JobFilter;
 
@@ -90,21 +95,18 @@ export class ImpliedMatches {
 
   /**
    * For a bulk action. A caller without rules asks the workers whether the queue has any. If none is listed, only a
-   * thorough caller assumes so.
+   * thorough caller assumes so. With `trustsTags`, only stored tags count.
    */
-  static async forAction(source: ScanSource, filter: JobFilter, { isThorough = false } = {}): Promise<ImpliedMatches> {
+  static async forAction(
+    source: ScanSource,
+    filter: JobFilter,
+    { isThorough = false, trustsTags = false } = {},
+  ): Promise<ImpliedMatches> {
     const own = reachOf(source);
     const knowsRules = source.definition !== undefined || own.derivesLanes || own.derivesTags;
-    if (knowsRules || (filter.lane ?? filter.tag) === undefined)
-      return new ImpliedMatches(source, filter, { ...own, isThorough });
-    const place = { engine: source.engine, keys: new QueueKeys(source.queue) };
-    const workers = (await readListedWorkers(place).catch(ifDenied)) ?? [];
-    const isUnknown = isThorough && workers.length === 0;
-    return new ImpliedMatches(source, filter, {
-      derivesLanes: isUnknown || workers.some(({ lanedNames }) => lanedNames.length > 0),
-      derivesTags: isUnknown || workers.some(({ derivesTags }) => derivesTags),
-      isThorough,
-    });
+    const needsRules = filter.lane !== undefined || (filter.tag !== undefined && !trustsTags);
+    const reach = needsRules && !knowsRules ? await readWorkersReach(source, isThorough) : own;
+    return new ImpliedMatches(source, filter, { ...reach, isThorough, ...(trustsTags && { derivesTags: false }) });
   }
 
   /** Like {@link matches}, for several jobs. It reads the data of those that need it. */
@@ -130,6 +132,7 @@ export class ImpliedMatches {
     const { derivesLanes, derivesTags } = reachOf(this.#source);
     const implied = derivesLanes || derivesTags ? await impliedBy(this.#source, job).catch(() => undefined) : undefined;
     if (implied === undefined) return void this.uncheckedCount++;
+    this.hasMetUntagged ||= implied.tags.length > (job.tags?.length ?? 0);
     const { lane, tag } = this.#filter;
     const hasLane = lane === undefined || lane === job.lane || lane === implied.lane;
     return hasLane && (tag === undefined || [...(job.tags ?? []), ...implied.tags].includes(tag));
@@ -147,11 +150,17 @@ export class ImpliedMatches {
 
   /** Says what could not be checked, if anything. */
   get warning(): string | undefined {
-    if (this.uncheckedCount === 0) return undefined;
+    if (this.uncheckedCount === 0 && !this.hasStoppedEarly) return undefined;
     const { lane, tag } = this.#filter;
     const owner = this.mayLackTag ? `the tag ${quote(tag)}` : `the lane ${quote(lane)}`;
-    const jobs = this.uncheckedCount === 1 ? "1 job" : `${this.uncheckedCount} jobs`;
-    return `Could not check whether the data of ${jobs} implies ${owner}. Repeat the call with the queue's definition and codec.`;
+    const jobs = this.hasStoppedEarly ? "any other job" : `${this.uncheckedCount} other job(s)`;
+    return `Could not check whether the data of ${jobs} implies ${owner}. That needs the queue's definition and codec.`;
+  }
+
+  /** Logs the {@link warning}, if there is one. */
+  warn(logger: Logger): void {
+    if (this.warning !== undefined)
+      logger.warn(this.warning, { queue: this.#source.queue, unchecked: this.uncheckedCount });
   }
 
   /** Returns `undefined` if only the job's data can tell. */
@@ -164,6 +173,15 @@ export class ImpliedMatches {
     if (lacksTag && !(this.mayLackTag && (tags.length === 0 || this.isThorough))) return false;
     return lacksLane || lacksTag ? undefined : true;
   }
+}
+
+async function readWorkersReach({ engine, queue }: ScanSource, ifNone: boolean): Promise<Reach> {
+  const workers = (await readListedWorkers({ engine, keys: new QueueKeys(queue) }).catch(ifDenied)) ?? [];
+  if (workers.length === 0) return { derivesLanes: ifNone, derivesTags: ifNone };
+  return {
+    derivesLanes: workers.some(({ lanedNames }) => lanedNames.length > 0),
+    derivesTags: workers.some(({ derivesTags }) => derivesTags),
+  };
 }
 
 function reachOf({ rules }: RuleSource): Reach {

@@ -18,9 +18,10 @@ import { FROM_HISTORY_FIELD, hasKeptSteps, MARK_FIELDS, marksOf } from "../job/j
 import { decodeTags } from "../job/job-tags.ts";
 import { openErrors } from "../job/sealed-error.ts";
 import type { StopCause } from "../job/stop-cause.ts";
-import { hasOwedMark, isCalled, schedulerIdOf } from "../job/stored-options.ts";
+import { isCalled, schedulerIdOf } from "../job/stored-options.ts";
 import { textsOf } from "../payload/engine-texts.ts";
 import type { CurrentStep, RetryingStep } from "../steps/reading.ts";
+import { isOwedJob } from "./owed-jobs.ts";
 
 /**
  * What a scheduled job waits for. The first that applies counts:
@@ -226,19 +227,17 @@ function originFields(row: ReadonlyMap<string, Bytes>): Pick<JobSummary, "schedu
 /** Each is absent unless it applies. */
 function workflowFields(row: ReadonlyMap<string, Bytes>, state: ListedState): Partial<JobSummary> {
   const steps = row.get("steps");
-  const { hasSteps, stopReason, stopCause, userReason, cleanUp } = marksOf(row);
+  const marks = marksOf(row);
+  const { hasSteps, stopReason, userReason, cleanUp } = marks;
   const blocked = blockedOf(state, row.get("blocked"));
   const isWithdrawn = userReason !== undefined && (state === "dead" || cleanUp !== undefined);
-  const isCancelled = stopReason !== undefined || isWithdrawn;
-  // A deadline also stops a job, but gives up nothing on the user's behalf.
-  const isGivenUp = userReason !== undefined || stopCause === "requested";
   const ofLastRun = `${row.get("attempts")} `;
   const note = row.get("limiter");
   return {
     ...(state === "scheduled" && steps !== undefined && steps === row.get("attempts") && { isSuspended: true }),
     ...(hasSteps && { isWorkflow: true }),
-    ...(isCancelled && { isCancelled }),
-    ...(hasOwedMark(row.get("opts") ?? "") && state !== "completed" && !isGivenUp && { isOwed: true }),
+    ...((stopReason !== undefined || isWithdrawn) && { isCancelled: true }),
+    ...(isOwedJob(marks, row.get("opts")) && { isOwed: true }),
     ...(blocked !== undefined && { blocked }),
     ...(cleanUp !== undefined && { cleanUp }),
     ...(state === "scheduled" && note?.startsWith(ofLastRun) && { limiter: textOf(note.slice(ofLastRun.length)) }),

@@ -38,7 +38,8 @@ const BRIEF_CONDITIONS: readonly string[] = ["name", "lane", "tag", "since", "un
 /** Fewer plain jobs between other matches do not repay a round trip of their own. */
 const RUN_JOBS_MIN = 10;
 
-interface MatchOptions {
+/** What decides on a match, beside the filter. */
+export interface MatchOptions {
   /** A condition that a filter cannot express. */
   readonly isWanted?: ((job: JobSummary) => boolean) | undefined;
   readonly implied?: ImpliedMatches | undefined;

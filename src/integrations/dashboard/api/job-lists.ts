@@ -16,6 +16,8 @@ import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import type { RetrySkip } from "../../../features/recovery/retry/retry-skips.ts";
 import { applyToJobs } from "../../../features/search/bulk-actions.ts";
 import { cancelJobs as cancelMatches } from "../../../features/search/cancel-jobs.ts";
+import { whileHalted } from "../../../features/search/halt-matches.ts";
+import { ImpliedMatches } from "../../../features/search/implied-matches.ts";
 import { CLEAN_UP_STATES, WAIT_KINDS } from "../../../features/search/job-filter.ts";
 import { type JobSummary, readCandidate } from "../../../features/search/job-summary.ts";
 import { backToFront } from "../../../features/search/lane-order.ts";
@@ -195,19 +197,23 @@ export const bulk = queueEndpoint(
     if (change === "remove") assertValues(input, ["cause"]);
     // An ordered lane is emptied from the back, and filled from the front.
     const end = change === "remove" ? "last" : "first";
-    const page = await readBatch(queue, { ...input, end, ids }, services);
-    const found = page.jobs.filter(
-      ({ state, startedAt = 0 }) => state === filter.state && (beganAt === undefined || startedAt < beganAt),
-    );
-    const skipped: Partial<Record<Skip["reason"], number>> = {};
-    const onSkip = ({ reason }: Skip): void => {
-      skipped[reason] = (skipped[reason] ?? 0) + 1;
-    };
+    const { skipped, onSkip } = countSkips();
     const own = { retry: { onSkip, messages }, remove: { onSkip, force }, promote: {} }[change];
-    const request = { filter, found, options: { limit, suspended, ...own } };
-    const changed = limit === 0 ? 0 : await applyToJobs(queue[CONTEXT], `${change}Jobs`, request);
+    const changePage = async () => {
+      const { jobs: listed, cursor } = await readBatch(queue, { ...input, end, ids }, services);
+      const found = listed.filter(
+        ({ state, startedAt = 0 }) => state === filter.state && (beganAt === undefined || startedAt < beganAt),
+      );
+      const request = { filter, found, options: { limit, suspended, ...own } };
+      return { count: limit === 0 ? 0 : await applyToJobs(queue[CONTEXT], `${change}Jobs`, request), cursor };
+    };
+    const hasNextPage = (done: { count: number; cursor: string | undefined }) =>
+      done.cursor !== undefined && done.count < limit;
+    const halts = change === "remove" && ids === undefined;
+    if (halts) assertSearchable(input, services);
+    const page = await (halts ? whileHalted(queue[CONTEXT], filter, changePage, hasNextPage) : changePage());
     return {
-      count: changed,
+      count: page.count,
       ...(Object.keys(skipped).length > 0 && { skipped }),
       ...began,
       cursor: page.cursor,
@@ -215,6 +221,14 @@ export const bulk = queueEndpoint(
     };
   },
 );
+
+function countSkips() {
+  const skipped: Partial<Record<Skip["reason"], number>> = {};
+  const onSkip = ({ reason }: Skip): void => {
+    skipped[reason] = (skipped[reason] ?? 0) + 1;
+  };
+  return { skipped, onSkip };
+}
 
 /** What retrying or removing the given jobs, or the next batch of matches, would repeat, lose or skip. */
 export const bulkPreview = queueEndpoint(
@@ -256,13 +270,14 @@ function hasShownError({ redactor }: Services, { cause, error }: Record<"cause" 
 export const cancelCount = queueEndpoint(CANCEL_FILTER, async (queue, { cause, ...filter }, services) => {
   assertSearchable(filter, services);
   const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, await readServerNow(services.engine));
+  const { skipped, onSkip } = countSkips();
   const counts = await cancelMatches(
     queue[CONTEXT],
     { ...jobFilterOf(filter), until },
-    { dryRun: true },
-    hasShownError(services, { cause, error: filter.error }),
+    { dryRun: true, onSkip },
+    { isWanted: hasShownError(services, { cause, error: filter.error }) },
   );
-  return { count: counts.cancelled, marked: counts.marked, until };
+  return { count: counts.cancelled, marked: counts.marked, until, ...warned(sparedWarnings(skipped.undo_owed)) };
 });
 
 /**
@@ -273,7 +288,9 @@ export const cancelJobs = queueEndpoint(
   { ...CANCEL_FILTER, ids: IDS },
   async (queue, { ids, cause, ...filter }, services) => {
     assertSearchable(filter, services);
-    const isMatch = hasShownError(services, { cause, error: filter.error });
+    const isWanted = hasShownError(services, { cause, error: filter.error });
+    const { skipped, onSkip } = countSkips();
+    const implied = ids ? undefined : await ImpliedMatches.forAction(queue[CONTEXT], jobFilterOf(filter));
     let cancelled = 0;
     const selected = ids && (await backToFront(queue[CONTEXT], await readSelected(queue, ids)));
     for (const each of selected?.map(({ id }) => ({ id })) ?? [jobFilterOf(filter)]) {
@@ -281,17 +298,25 @@ export const cancelJobs = queueEndpoint(
       const onProgress = (done: number): void => {
         known = cancelled + done;
       };
-      const options = { reason: "Cancelled from the dashboard", onProgress };
-      const counts = await cancelMatches(queue[CONTEXT], each, options, isMatch).catch((error: unknown) => {
-        if (known === 0 && isEchoMQError(error) && error.code.startsWith("invalid_")) throw error;
-        const applied = known === 0 ? "Some jobs may have been" : `At least ${counted(known, "job")} had been`;
-        throw partlyApplied(error, `${applied} cancelled before this error.`);
-      });
+      const options = { reason: "Cancelled from the dashboard", onProgress, onSkip };
+      const counts = await cancelMatches(queue[CONTEXT], each, options, { isWanted, implied }).catch(
+        (error: unknown) => {
+          if (known === 0 && isEchoMQError(error) && error.code.startsWith("invalid_")) throw error;
+          const applied = known === 0 ? "Some jobs may have been" : `At least ${counted(known, "job")} had been`;
+          throw partlyApplied(error, `${applied} cancelled before this error.`);
+        },
+      );
       cancelled += counts.cancelled + counts.marked;
     }
-    return { count: cancelled, ...warned(await cancelWarnings(queue, filter.lane)) };
+    const left = [...sparedWarnings(skipped.undo_owed), ...(implied?.warning === undefined ? [] : [implied.warning])];
+    return { count: cancelled, ...warned([...left, ...(await cancelWarnings(queue, filter.lane))]) };
   },
 );
+
+function sparedWarnings(spared = 0): string[] {
+  const advice = "To give one up, cancel it on its own page.";
+  return spared === 0 ? [] : [`This spares ${counted(spared, "job")} that an undo or a shield has added. ${advice}`];
+}
 
 /** Reads the selected jobs that still exist. Finished ones are in the order in which they ended. */
 async function readSelected(queue: QueueCore, ids: readonly string[]): Promise<JobSummary[]> {
