@@ -49,7 +49,7 @@ export {
 } from "./operator/current-steps.ts";
 export { listSteps, readSteps, type StepInfo } from "./operator/read-steps.ts";
 export { type LiveStep, readActivity, withRunning } from "./operator/running-steps.ts";
-export { countWorkflows, isSuspended, withoutWorkflows } from "./operator/suspended-jobs.ts";
+export { isSuspended, withoutWorkflows } from "./operator/suspended-jobs.ts";
 export { retryTimesOf } from "./repair/operator-changes.ts";
 export { hasStale, isStale, readReopening } from "./repair/reopen-state.ts";
 export { mayHaveRolledBack } from "./repair/retry-changes.ts";

@@ -1,9 +1,6 @@
 /** Keeps bulk actions away from workflows in progress. */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import type { Bytes } from "../../../protocol/bytes.ts";
-import { isValidId } from "../../../protocol/id.ts";
-import { memberPages } from "../../command/id-page.ts";
 import { type JobPlace, readEach, readFields } from "../../command/job-place.ts";
 import { readMarks } from "../../job/job-marks.ts";
 
@@ -17,14 +14,4 @@ export async function isSuspended(engine: Engine, job: JobPlace): Promise<boolea
 export async function withoutWorkflows(engine: Engine, queueName: string, ids: readonly string[]): Promise<string[]> {
   const marks = await readEach(ids, (id) => readMarks(engine, { id, queueName }));
   return ids.filter((_, at) => marks[at]?.hasSteps !== true);
-}
-
-/** Counts the workflows in progress in a set of waiting jobs, by reading all of it a page at a time. */
-export async function countWorkflows(engine: Engine, queueName: string, key: Bytes): Promise<number> {
-  let count = 0;
-  for await (const page of memberPages(engine, key)) {
-    const ids = page.filter((id) => isValidId(id));
-    count += ids.length - (await withoutWorkflows(engine, queueName, ids)).length;
-  }
-  return count;
 }

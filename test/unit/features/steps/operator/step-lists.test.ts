@@ -1,13 +1,11 @@
 /** What `getSteps`, job lists and the CLI's previews show of a workflow's steps. */
 
 import { describe, expect, it } from "vitest";
-import { QueueKeys } from "../../../../../src/features/command/queue-keys.ts";
 import { readRedoneSteps } from "../../../../../src/features/recovery/retry/retry-effects.ts";
 import { readEntries } from "../../../../../src/features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../../../src/features/steps/journal/step-commands.ts";
 import { readCalledJobs, readCurrentSteps } from "../../../../../src/features/steps/operator/current-steps.ts";
 import { readActivity, withRunning } from "../../../../../src/features/steps/operator/running-steps.ts";
-import { countWorkflows } from "../../../../../src/features/steps/operator/suspended-jobs.ts";
 import { type Code, child, loggedShop } from "../logged-shop.ts";
 import { failing } from "../step-functions.ts";
 
@@ -267,13 +265,13 @@ it.each([
 });
 
 it("a job in its own backoff counts as a workflow in progress, but not as suspended", async () => {
-  const { engine, queue, run } = loggedShop({
+  const { queue, run } = loggedShop({
     flow: (step) => step.sleep("nap", 1).then(failing("no")),
     sleeps: (step) => step.sleep("nap", "1h"),
   });
   await run("flow", { attempts: 2, backoff: "1h" });
   await run("sleeps");
   await queue.send(await run("post", { delay: "1h" }), "early");
-  expect(await countWorkflows(engine, "q", new QueueKeys("q").schedule)).toBe(2);
+  expect((await queue.searchJobs({ state: "scheduled" })).jobs.filter(({ isWorkflow }) => isWorkflow)).toHaveLength(2);
   expect(await queue.promoteJobs({})).toBe(2);
 });
