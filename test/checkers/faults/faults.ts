@@ -74,7 +74,7 @@ export const FAULTS = {
       "JSON.stringify(old.rule) !== JSON.stringify(recurrence.rule)",
     ],
   ],
-  "a bulk cancellation halts nothing": [["features/search/halt-matches.ts", "if (id !== undefined ||", "if (true ||"]],
+  "a bulk cancellation halts nothing": [["features/search/halt-matches.ts", "if (!isHalting(filter))", "if (true)"]],
   "a name's rate skips the jobs in lanes": [
     ["transition/logic/rate-limit/name-rate.ts", 'if (pass.lane === "" ||', "if (true ||"],
   ],

@@ -1,0 +1,75 @@
+/** Every removal by tag or lane halts its jobs, and one over several states follows those that move. */
+
+import { expect, it } from "vitest";
+import { type Queue, UnrecoverableError } from "../../../../src/index.ts";
+import { openWorld } from "../../../support/worlds/test-world.ts";
+import { pageOf } from "../../integrations/dashboard/page-of.ts";
+
+const ACME = { lane: "acme", tags: ["acme"] };
+
+async function setup(length: number, opts = {}) {
+  const world = openWorld({ checkedQueue: "q" });
+  const queue = world.queue("q");
+  await queue.addBulk(Array.from({ length }, () => ({ name: "mail", data: {}, opts: { ...ACME, ...opts } })));
+  const ran: string[] = [];
+  const start = async () => {
+    world.worker("q", ({ name }) => void ran.push(name));
+    await world.advance(100);
+  };
+  /** Runs `meanwhile` once, before the call's first command of that name. */
+  const before = (command: string, meanwhile: () => Promise<unknown>) => {
+    const { connection } = world;
+    const act = connection.act.bind(connection);
+    connection.act = async (name, keys, args) => {
+      if (name === command) {
+        connection.act = act;
+        await meanwhile();
+      }
+      return await act(name, keys, args);
+    };
+  };
+  return { world, queue, ran, start, before };
+}
+
+it.each([
+  ["clean", "CLEAN", (queue: Queue) => queue.clean({ state: "pending", lane: "acme" })],
+  ["a lane's drain", "GDRAIN", (queue: Queue) => queue.lane("acme").drain()],
+])("%s starts none of its jobs", async (_, command, remove) => {
+  const { queue, ran, start, before } = await setup(5);
+  before(command, start);
+  await remove(queue);
+  expect([ran, await queue.count()]).toEqual([[], 0]);
+});
+
+it.each([{ lane: "acme" }, { tag: "acme" }])(
+  "the dashboard halts %o between its pages, and no longer",
+  async (filter) => {
+    const { world, queue, ran, start } = await setup(1200);
+    const { post } = pageOf(world, "q", { queues: ["q"] });
+    const remove = (cursor?: string) =>
+      post("bulk", { ...filter, state: "pending", change: "remove", limit: 5000, cursor }) as Promise<{
+        cursor?: string;
+      }>;
+    let { cursor } = await remove();
+    await start();
+    expect(cursor).toBeDefined();
+    while (cursor !== undefined) ({ cursor } = await remove(cursor));
+    await queue.add("next", {}, ACME);
+    await world.advance(10);
+    expect(ran).toEqual(["next"]);
+  },
+);
+
+it.each(
+  [{ lane: "acme" }, { tag: "acme" }, { name: "mail" }].flatMap((filter) => [{ filter }, { filter, limit: 999 }]),
+)("removeJobs follows a job that is retried meanwhile, with %o", async ({ filter, ...options }) => {
+  const { world, queue, before } = await setup(1);
+  const worker = world.worker("q", () => Promise.reject(new UnrecoverableError("No"))).on("failed", () => {});
+  await world.advance(10);
+  await worker.close();
+  await queue.add("mail", {}, { tags: ACME.tags, delay: "1h" });
+  await queue.add("mail", {}, { lane: ACME.lane, delay: "1h" });
+  before("CLEAN", () => queue.retryJobs({}));
+  await queue.removeJobs({ ...filter, state: ["pending", "scheduled", "dead"] }, options);
+  expect((await queue.searchJobs(filter)).jobs).toEqual([]);
+});
