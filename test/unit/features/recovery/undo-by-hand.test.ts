@@ -91,6 +91,22 @@ it("a charge that a commit has kept from being undone is still reported", async 
   expect(await read()).toMatchObject({ cleanUp: "done" });
 });
 
+it("a failed undo can be recorded while another blocks the job, but not a rollback's", async () => {
+  const { world, broken, read, record } = await setup(async (step) => {
+    await step.rollback("back").catch(() => {});
+    await step.run("hold", () => {}, { undo: () => broken.has("charge") && Promise.reject(new Error("down")) });
+    await step.run("fee", () => {}, { undo: reject });
+    await ship(step);
+  });
+  await world.advance("10h");
+  await expect(record("charge")).rejects.toMatchObject({ code: "invalid_step" });
+  expect(await record("fee")).toMatchObject({ cleanUp: "running", blocked: { expected: "hold" } });
+  await record("hold");
+  expect((await read())?.lastError?.split("\n")[0]).toMatch(/^Clean-up failed: (?!.*"fee").*"charge"/);
+  await record("reserve");
+  expect(await record("charge")).toMatchObject({ state: "dead", cleanUp: "done" });
+});
+
 it("only an undo that is owed can be recorded, and a repeat is harmless", async () => {
   const { queue, id, record } = await setup(ship);
   for (const step of ["ship", "missing"]) await expect(record(step)).rejects.toMatchObject({ code: "invalid_step" });
