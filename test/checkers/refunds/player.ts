@@ -45,15 +45,14 @@ class Player {
   #hasCompleted = false;
 
   constructor(program: Program, stage: Stage, { previous, unitMs }: Site) {
-    const { api, prefix, engine } = stage;
+    const { api, prefix } = stage;
+    const { connection } = stage.newProcess();
     const startedAt = stage.now();
     this.#stage = stage;
     this.#previous = previous;
     this.#setting = { api, prefix, unitMs, program };
     this.#ledger = new Ledger(() => (stage.now() - startedAt) / unitMs);
-    this.#queue = stage.closing(
-      new api.Queue(defineShop(this.#setting).orders, { connection: engine, logger: SILENT }),
-    );
+    this.#queue = stage.closing(new api.Queue(defineShop(this.#setting).orders, { connection, logger: SILENT }));
     this.#running = this.#start();
   }
 
@@ -96,7 +95,12 @@ class Player {
     const unfinished = (await this.#views()).filter(({ state }) => state !== "dead" && state !== "completed");
     if (this.#ledger.down !== undefined) return unfinished.length > 0;
     await this.#queue.promoteJobs({ retrying: true });
-    for (const { id, blocked } of unfinished) if (blocked) await this.#queue.retry(id);
+    for (const { id } of unfinished.filter(({ blocked }) => blocked)) {
+      const { blocked } = (await this.#queue.getJob(id)) ?? {};
+      // A step has reacted to a child's failure, so only the operator can say that the call is to be repeated.
+      const fromStep = blocked?.part === "handler" && blocked.stopped === "expired" ? blocked.expected : undefined;
+      await this.#queue.retry(id, fromStep === undefined ? {} : { fromStep });
+    }
     return unfinished.length > 0;
   }
 
@@ -119,7 +123,6 @@ class Player {
       connection: process.connection,
       logger: SILENT,
       concurrency: 8,
-      attempts: 3,
       lease: 40 * unitMs,
       heartbeatInterval: 10 * unitMs,
       crashLimit: 100,
