@@ -20,7 +20,7 @@ export function consequenceLogger(host: Host): Logger {
   const warn: Logger["warn"] = (message, fields) => {
     const code = fields?.["code"];
     if (code === "journal_cut" || code === "owner_silent") printWarning(host, `${message} [${code}]`);
-    const isPrinted = fields?.["consequence"] !== undefined || code === "UNSUPPORTED_SERVER";
+    const isPrinted = (fields?.["consequence"] ?? fields?.["unchecked"]) !== undefined || code === "UNSUPPORTED_SERVER";
     if (!isPrinted || printed.has(message)) return;
     printed.add(message);
     const text = message.replace("the messages option", "--messages").replace("use retryFlow", "use retry --flow");

@@ -7,6 +7,7 @@
 
 import { ifDenied } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger, Ports } from "../../core/engine/ports.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
@@ -52,9 +53,15 @@ const POLL_MS = { first: 25, max: 1000 };
 /** How many more searches may find jobs once waiting is over. The end of a job can release the next. */
 const LATE_SEARCHES = 3;
 
-/** `TenantJobs.erase` documents it. */
+/** Under virtual time, the workers get this many turns of the event loop in place of a wait. */
+const TEST_TURNS = 100;
+
+/** Returns the queues in which to look now. */
+export type QueueList = () => Promise<readonly QueueCore[]>;
+
+/** `AcrossQueues` documents it. */
 export async function eraseTenant(
-  queues: readonly QueueCore[],
+  listQueues: QueueList,
   filters: readonly TenantFilter[],
   options: EraseOptions,
 ): Promise<Erasure> {
@@ -63,15 +70,14 @@ export async function eraseTenant(
   assertBoolean(force, "force");
   const givenMs = timeout === undefined ? undefined : durationMs(timeout, "timeout");
   const done: Erasure = { jobs: 0, pastJobs: 0, schedulers: 0, givenUp: [], notRun: [], forcedCount: 0 };
-  const sources = queues.map((queue) => queue[CONTEXT]);
-  const engine = sources[0]?.engine;
-  if (engine === undefined) return done;
+  const queues = await listQueues();
+  const source = queues[0]?.[CONTEXT];
+  if (source === undefined) return done;
+  const { engine, logger } = source;
   const stepKey = currentStep.getStore()?.key;
   const mayWait = canStall(engine.ports.clock) && (stepKey === undefined || force);
-  const pairs = sources.flatMap((source) => filters.map((filter) => ({ source, filter })));
-  const searches = await readEach(pairs, ({ source, filter }) => TenantSearch.open(source, filter));
-  const spared = new Set((await findCaller(sources, stepKey)).map(keyOf));
-  const erasure = new TenantErasure({ engine, searches, spared, done });
+  const spared = new Set((await findCaller(engine, queues, stepKey)).map(keyOf));
+  const erasure = new TenantErasure({ ports: engine.ports, logger, listQueues, filters, spared, done });
   const unchecked = await erasure.run({ force, timeoutMs: givenMs ?? (mayWait ? TIMEOUT_MS_DEFAULT : 0) });
   for (const queue of queues) for (const lane of wholeLanesOf(filters)) await resetLane(queue, lane);
   if (unchecked.length > 0) throw notErasedError(done, { left: [], leftCount: 0, unchecked });
@@ -79,47 +85,52 @@ export async function eraseTenant(
 }
 
 interface ErasureParts extends Pick<PassContext, "spared" | "done"> {
-  readonly engine: Engine;
-  readonly searches: readonly TenantSearch[];
+  readonly ports: Ports;
+  readonly logger: Logger;
+  readonly listQueues: QueueList;
+  readonly filters: readonly TenantFilter[];
 }
 
 class TenantErasure implements PassContext {
   readonly spared: ReadonlySet<string>;
   readonly done: Erasure;
   readonly changed = new Map<string, QueuePlace>();
-  readonly #engine: Engine;
-  readonly #searches: readonly TenantSearch[];
-  readonly #byQueue: ReadonlyMap<string, readonly TenantSearch[]>;
+  readonly #parts: ErasureParts;
+  readonly #byQueue = new Map<string, readonly TenantSearch[]>();
   #pass: ErasurePass;
   #isForced = false;
 
-  constructor({ engine, searches, spared, done }: ErasureParts) {
-    this.spared = spared;
-    this.done = done;
-    this.#engine = engine;
-    this.#searches = searches;
-    this.#byQueue = Map.groupBy(searches, ({ source }) => source.queue);
+  constructor(parts: ErasureParts) {
+    this.spared = parts.spared;
+    this.done = parts.done;
+    this.#parts = parts;
     this.#pass = new ErasurePass(this, { isForced: false, earlier: undefined });
+  }
+
+  get #searches(): TenantSearch[] {
+    return [...this.#byQueue.values()].flat();
   }
 
   /** Returns the queues that it could not check completely. */
   async run({ force, timeoutMs }: { readonly force: boolean; readonly timeoutMs: number }): Promise<string[]> {
+    await this.#openSearches();
     await this.#removeSchedulers();
     // Later searches hold nothing back, because the undos have to run.
     let isEmpty = await whileAllHalted(this.#searches, () => this.#search());
-    const endsAt = timerTime(this.#engine.ports.clock) + timeoutMs;
+    const endsAt = timerTime(this.#parts.ports.clock) + timeoutMs;
     for (let late = 0; ;) {
       if (!isEmpty && !(await this.#waitForLeft(endsAt)) && ++late > LATE_SEARCHES) {
-        if (!force || this.#isForced) throw this.#notErased();
+        const { left, leftCount } = this.#pass;
+        if (!force || this.#isForced)
+          throw notErasedError(this.done, { left, leftCount, unchecked: this.#unchecked() });
         [this.#isForced, late] = [true, 0];
       }
       const isLast = isEmpty;
-      const counts = this.#searches.map(({ uncheckedCount }) => uncheckedCount);
+      await this.#openSearches();
       isEmpty = await this.#search({ withPast: isLast });
       if (!isLast || !isEmpty) continue;
       await this.#finish();
-      const unsure = this.#searches.filter(({ uncheckedCount }, at) => uncheckedCount !== counts[at]);
-      return [...new Set(unsure.map(({ source }) => source.queue))];
+      return this.#unchecked();
     }
   }
 
@@ -135,13 +146,28 @@ class TenantErasure implements PassContext {
   onForced(job: JobPlace, list: "givenUp" | "notRun"): void {
     const { id, queueName: queue } = job;
     const loss = list === "givenUp" ? "whose clean-up is still owed" : "whose shields may not have run";
-    (this.#searches[0] as TenantSearch).source.logger.warn(`A forced erasure removes job ${id}, ${loss}.`, {
+    this.#parts.logger.warn(`A forced erasure removes job ${id}, ${loss}.`, {
       queue,
       id,
       consequence: "forced_erasure",
     });
     this.done.forcedCount += 1;
     if (this.done[list].length < LISTED_MAX) this.done[list].push(job);
+  }
+
+  /** Adds the queues that are new, and forgets what earlier searches could not check. */
+  async #openSearches(): Promise<void> {
+    const { listQueues, filters } = this.#parts;
+    for (const queue of await listQueues()) {
+      const searches = this.#byQueue.get(queue.name);
+      for (const search of searches ?? []) search.forgetUnchecked();
+      const open = () => readEach(filters, (filter) => TenantSearch.open(queue[CONTEXT], filter));
+      this.#byQueue.set(queue.name, searches ?? (await open()));
+    }
+  }
+
+  #unchecked(): string[] {
+    return [...new Set(this.#searches.flatMap(({ source, hasUnchecked }) => (hasUnchecked ? source.queue : [])))];
   }
 
   /** Starts the next pass, with the jobs that the last one has left. */
@@ -155,14 +181,14 @@ class TenantErasure implements PassContext {
 
   /** Returns whether there is time left, and nothing that needs a person. */
   async #waitForLeft(endsAt: number): Promise<boolean> {
-    const { ports } = this.#engine;
+    const { ports } = this.#parts;
     const leftMs = () => endsAt - timerTime(ports.clock);
     for (let ms = POLL_MS.first; this.#pass.mayProgress && leftMs() > 0; ms = Math.min(ms * 2, POLL_MS.max)) {
       await sleep(ports.clock, Math.min(ms, leftMs()));
       await this.#revisit();
     }
-    // A worker in this process gets its turn.
-    await new Promise<void>((resolve) => ports.later(resolve));
+    for (let turn = 0; turn < TEST_TURNS && this.#pass.mayProgress && !canStall(ports.clock); turn++)
+      await new Promise<void>((resolve) => ports.later(resolve));
     return leftMs() > 0 && this.#pass.leftCount === 0;
   }
 
@@ -226,13 +252,6 @@ class TenantErasure implements PassContext {
     const erasures = await readEach([...places.values()], (place) => RowErasure.open(place), 1);
     for (const tables of new Set(erasures.map((rows) => rows?.tables))) await tables?.purge();
   }
-
-  #notErased(): Error {
-    const { left, leftCount } = this.#pass;
-    const unsure = this.#searches.filter(({ uncheckedCount }) => uncheckedCount > 0);
-    const unchecked = [...new Set(unsure.map(({ source }) => source.queue))];
-    return notErasedError(this.done, { left, leftCount, unchecked });
-  }
 }
 
 function idOf({ id }: PastJob): string {
@@ -248,14 +267,10 @@ function goneJob(start: Start): Member {
 }
 
 /** Returns the job whose step has called, and its ancestors. A step's key starts with the job's ID. */
-async function findCaller(places: readonly QueuePlace[], stepKey: string | undefined): Promise<JobPlace[]> {
+async function findCaller(engine: Engine, queues: readonly QueueCore[], stepKey?: string): Promise<JobPlace[]> {
   const id = stepKey?.split(":")[0];
-  const engine = places[0]?.engine;
-  if (id === undefined || engine === undefined) return [];
-  const names = new Set([
-    ...places.map(({ queue }) => queue),
-    ...((await readQueueNames(engine).catch(ifDenied)) ?? []),
-  ]);
+  if (id === undefined) return [];
+  const names = new Set([...queues.map(({ name }) => name), ...((await readQueueNames(engine).catch(ifDenied)) ?? [])]);
   for (const queueName of names)
     if ((await rowState(engine, { id, queueName }).catch(ifDenied)) !== undefined)
       return [{ id, queueName }, ...(await readAncestors(engine, { id, queueName }))];

@@ -3,15 +3,20 @@
 import { EchoMQError } from "../../protocol/errors.ts";
 import { badOption } from "../admin/list-key.ts";
 import { readEach } from "../command/job-place.ts";
+import { NamedQueues } from "../command/queue-names.ts";
 import type { QueueCore } from "../queue/queue.ts";
 import { CONTEXT } from "../queue/queue-context.ts";
+import { BulkScan } from "../search/bulk-scan.ts";
 import { cancelJobs } from "../search/cancel-jobs.ts";
+import { IdSet } from "../search/id-set.ts";
+import { ImpliedMatches } from "../search/implied-matches.ts";
 import { checkFilter, type JobFilter } from "../search/job-filter.ts";
+import { SummarySelector } from "../search/job-selector.ts";
 import type { JobSummary } from "../search/job-summary.ts";
-import type { SearchOptions, SearchPage } from "../search/search-jobs.ts";
+import { type SearchOptions, type SearchPage, withDetails } from "../search/search-jobs.ts";
 import type { Erasure } from "./erasure-report.ts";
 import { filtersOf, type Tenant, type TenantFilter, whileAllHalted, wholeLanesOf } from "./tenant.ts";
-import { type EraseOptions, eraseTenant } from "./tenant-erasure.ts";
+import { type EraseOptions, eraseTenant, type QueueList } from "./tenant-erasure.ts";
 import { TenantSearch } from "./tenant-search.ts";
 
 /** Narrows a tenant's jobs. */
@@ -27,7 +32,7 @@ export interface TenantCancellation {
   readonly cancelled: number;
   /** The jobs that go on, because an undo or a shield has added them. */
   readonly spared: number;
-  /** The jobs that may be the tenant's, but whose data could not be checked without their queue's definition. */
+  /** The jobs that it has met and could not check without their queue's definition. The log says if there are more. */
   readonly unchecked: number;
 }
 
@@ -36,10 +41,15 @@ const JOBS_PER_PAGE = 1000;
 /** One tenant's jobs. The caller owns the queues. */
 export class TenantJobs {
   readonly #queues: readonly QueueCore[];
+  readonly #listQueues: QueueList;
   readonly #filters: readonly TenantFilter[];
 
-  /** @throws EchoMQError `invalid_option`, `invalid_lane`, `unknown_option`. */
-  constructor(tenant: Tenant, queues: readonly QueueCore[]) {
+  /**
+   * @param listQueues returns `queues` and those that are new. An undo can add the first job of a queue.
+   * @throws EchoMQError `invalid_option`, `invalid_lane`, `unknown_option`.
+   */
+  constructor(tenant: Tenant, queues: readonly QueueCore[], listQueues: QueueList = async () => queues) {
+    this.#listQueues = listQueues;
     this.#filters = filtersOf(tenant);
     this.#queues = queues;
   }
@@ -59,12 +69,9 @@ export class TenantJobs {
   async *jobs(filter: TenantJobFilter = {}): AsyncGenerator<TenantJob, void> {
     checkNarrowing(filter);
     for (const queue of this.#queues) {
-      let cursor: string | undefined;
-      do {
-        const page = await this.page(queue, filter, { cursor, limit: JOBS_PER_PAGE });
-        for (const job of page.jobs) yield { ...job, queueName: queue.name };
-        ({ cursor } = page);
-      } while (cursor !== undefined);
+      const listed = new IdSet();
+      for await (const page of this.#pages(queue, filter))
+        for (const job of page) if (listed.add(job.id)) yield { ...job, queueName: queue.name };
     }
   }
 
@@ -76,7 +83,10 @@ export class TenantJobs {
   }
 
   async pause(): Promise<void> {
-    await readEach(this.#lanes("pause"), (lane) => lane.pause());
+    const lanes = this.#lanes("pause");
+    // Otherwise `resume` would not find a queue that has never had a job.
+    for (const queue of this.#queues) new NamedQueues(queue[CONTEXT].engine).note(queue.name);
+    await readEach(lanes, (lane) => lane.pause());
   }
 
   async resume(): Promise<void> {
@@ -89,18 +99,48 @@ export class TenantJobs {
     const total = { cancelled: 0, spared: 0, unchecked: 0 };
     await whileAllHalted(parts, async () => {
       // A parent that loses a child before its own turn would count as failed.
-      for (const { source, filter } of parts)
-        total.cancelled += (await cancelJobs(source, { ...filter, state: "awaiting_children" }, { reason })).cancelled;
       for (const { source, filter } of parts) {
-        const counts = await cancelJobs(source, filter, { reason });
-        total.cancelled += counts.cancelled;
+        const parents = { ...filter, state: "awaiting_children" } as const;
+        const implied = await ImpliedMatches.forAction(source, parents);
+        total.cancelled += (await cancelJobs(source, parents, { reason, onSkip() {} }, { implied })).cancelled;
+      }
+      for (const { source, filter } of parts) {
+        const implied = await ImpliedMatches.forAction(source, filter);
+        const onSkip = () => void total.spared++;
+        total.cancelled += (await cancelJobs(source, filter, { reason, onSkip }, { implied })).cancelled;
+        total.unchecked += implied.uncheckedCount;
+        implied.warn(source.logger);
       }
     });
     return total;
   }
 
   async erase(options: EraseOptions = {}): Promise<Erasure> {
-    return await eraseTenant(this.#queues, this.#filters, options);
+    return await eraseTenant(this.#listQueues, this.#filters, options);
+  }
+
+  /** Yields every page of the search, and then the jobs in memory whose data implies the tag, which it skips. */
+  async *#pages(queue: QueueCore, filter: TenantJobFilter): AsyncGenerator<JobSummary[]> {
+    let cursor: string | undefined;
+    do {
+      const page = await this.page(queue, filter, { cursor, limit: JOBS_PER_PAGE });
+      yield page.jobs;
+      ({ cursor } = page);
+    } while (cursor !== undefined);
+    const source = queue[CONTEXT];
+    if (source.definition === undefined) return;
+    for (const own of this.#filters) {
+      const narrowed = { ...filter, ...own };
+      const implied = await ImpliedMatches.forAction(source, narrowed, { isThorough: true });
+      if (!implied.mayLackTag) continue;
+      for await (const jobs of new BulkScan(new SummarySelector(source, narrowed, implied)).acrossStates(
+        checkFilter(narrowed),
+      ))
+        yield await withDetails(
+          source,
+          jobs.filter(({ tags = [] }) => !tags.includes(own.tag ?? "")),
+        );
+    }
   }
 
   #parts() {

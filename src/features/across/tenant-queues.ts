@@ -7,24 +7,32 @@ import { historyOf } from "../history/history.ts";
 import { type QueueSource, queueNameOf, type UntypedQueue } from "../job/definition.ts";
 import { QueueCore } from "../queue/queue.ts";
 
-/**
- * Returns the store's queues, each as its definition if that is given. It includes those of which only the definition
- * or only history is left.
- */
-export async function everyQueue(engine: Engine, definitions: readonly QueueSource[] = []): Promise<QueueSource[]> {
+/** Returns the names of the store's queues in order, including those of which only history is left. */
+export async function everyQueue(engine: Engine): Promise<string[]> {
   const history = historyOf(engine);
   const past = history?.hasDatabase === true ? await history.tables.queues() : [];
-  return [...[...(await readQueueNames(engine)), ...past].sort(), ...definitions];
+  return [...new Set([...(await readQueueNames(engine)), ...past])].sort();
 }
 
-/** Opens each queue once, and prefers a definition to a name. Pass the result to {@link closeQueues}. */
-export function openQueues(engine: Engine, sources: readonly QueueSource[]): QueueCore[] {
-  const byName = new Map<string, QueueSource>();
-  for (const source of sources)
-    if (typeof source !== "string" || !byName.has(source)) byName.set(queueNameOf(source), source);
-  return [...byName.values()].map((source) => new QueueCore(source as UntypedQueue | string, borrowed(engine)));
-}
+/** The queues of one call. */
+export class TenantQueues {
+  readonly #engine: Engine;
+  readonly #open = new Map<string, QueueCore>();
 
-export async function closeQueues(queues: readonly QueueCore[]): Promise<void> {
-  await Promise.all(queues.map((queue) => queue.close()));
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  /** Returns each of the queues once. It opens the new ones, and prefers a definition to a name. */
+  open(sources: readonly QueueSource[]): QueueCore[] {
+    const definitions = sources.filter((source) => typeof source !== "string");
+    return [...new Set(sources.map(queueNameOf))].map((name) => {
+      const source = (definitions.find((each) => queueNameOf(each) === name) ?? name) as UntypedQueue | string;
+      return this.#open.getOrInsertComputed(name, () => new QueueCore(source, borrowed(this.#engine)));
+    });
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#open.values()].map((queue) => queue.close()));
+  }
 }

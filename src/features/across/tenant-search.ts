@@ -11,8 +11,9 @@ import type { QueueContext } from "../queue/queue-context.ts";
 import { readSchedulerPage } from "../scheduler/stored-schedulers.ts";
 import { BulkScan, type MatchPages } from "../search/bulk-scan.ts";
 import { ImpliedMatches } from "../search/implied-matches.ts";
+import type { Selector } from "../search/job-selector.ts";
 import type { JobSummary } from "../search/job-summary.ts";
-import { MatchSelector } from "../search/plain-jobs.ts";
+import { type Match, MatchSelector } from "../search/plain-jobs.ts";
 import type { TenantFilter } from "./tenant.ts";
 
 const SCHEDULERS_PER_PAGE = 1000;
@@ -44,15 +45,24 @@ export class TenantSearch {
     return new TenantSearch(source, filter, new ImpliedMatches(source, filter, reach));
   }
 
-  /** How often it has met a job whose data it could not test. */
-  get uncheckedCount(): number {
-    return this.#implied.uncheckedCount;
+  /** Whether it has met a job whose data it could not test. */
+  get hasUnchecked(): boolean {
+    return this.#implied.uncheckedCount > 0;
+  }
+
+  forgetUnchecked(): void {
+    this.#implied.uncheckedCount = 0;
   }
 
   /** Yields the jobs in memory, in any state. */
   jobs(): MatchPages {
-    const selector = new MatchSelector(this.source, this.filter, { implied: this.#implied });
-    return new BulkScan(selector).acrossStates(LISTED_STATES);
+    const { source, filter } = this;
+    const selector = new MatchSelector(source, filter, { implied: this.#implied });
+    // Only a thorough scan goes to the end of a long queue without its definition.
+    const { mayLackLane: derivesLanes, mayLackTag: derivesTags } = this.#implied;
+    const implied = new ImpliedMatches(source, filter, { derivesLanes, derivesTags, isThorough: true });
+    const select: Selector<Match>["select"] = (ids, states) => selector.select(ids, states);
+    return new BulkScan({ source, filter, implied, scanned: 0, select }).acrossStates(LISTED_STATES);
   }
 
   async isMatch(job: JobSummary): Promise<boolean> {

@@ -42,8 +42,7 @@ export async function eraseHistory(source: BulkSource, subject: HistorySubject):
   if (implied.mayLackLane || implied.mayLackTag)
     for await (const page of rows.matches(filter, implied)) count += await rows.eraseJobs(page.map(({ id }) => id));
   await rows.tables.purge();
-  if (implied.warning !== undefined)
-    source.logger.warn(implied.warning, { queue: source.queue, consequence: "unchecked" });
+  implied.warn(source.logger);
   return count;
 }
 

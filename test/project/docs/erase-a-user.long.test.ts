@@ -2,15 +2,11 @@
 
 import { once } from "node:events";
 import { expect, it } from "vitest";
-import { defineQueue, Queue, typed, UnrecoverableError, Worker } from "../../../src/index.ts";
+import { acrossQueues, defineQueue, Queue, typed, UnrecoverableError, Worker } from "../../../src/index.ts";
 import { closing, ownServer } from "../../servers/integration/connection/everyday-use.ts";
 import { recordingPorts } from "../../servers/integration/valkey/setup-engine.ts";
 import type { TestServer } from "../../support/server/start-server.ts";
 import { until } from "../../support/until.ts";
-import { openWorld } from "../../support/worlds/test-world.ts";
-import { loadRecipe } from "./load-recipe.ts";
-
-type Erase = (queue: object, tag: string) => Promise<boolean>;
 
 const order = typed<{ user: number; email: string; fate: string }>();
 const shop = defineQueue("shop", {
@@ -54,7 +50,7 @@ async function setup() {
     },
   });
   closing(new Worker(shop, handlers, { ...options, concurrency: 5 }));
-  const { erase } = await loadRecipe<{ erase: Erase }>("erase-a-user", { before: "const orders", names: ["erase"] });
+  const erase = () => acrossQueues({ tag: "user:7" }, { connection: server.url, queues: [shop] }).erase();
   return { server, queue: closing(new Queue(shop, options)), done, erase };
 }
 
@@ -65,8 +61,7 @@ async function keysWith(server: TestServer, text: string): Promise<Record<string
   for (const key of (await server.command("KEYS", "*")) as string[]) {
     if (!`${key}${String(await server.command("DUMP", key))}`.includes(text)) continue;
     const ms = Number(await server.command("PTTL", key));
-    found[key.replace("emq:{shop}:", "").replace(/(?<=%ak):.*/s, "")] =
-      ms < 0 ? Number.POSITIVE_INFINITY : Math.ceil(ms / 60_000);
+    found[key.replace("emq:{shop}:", "")] = ms < 0 ? Number.POSITIVE_INFINITY : Math.ceil(ms / 60_000);
   }
   return found;
 }
@@ -88,35 +83,22 @@ it("runs every clean-up, and leaves only what the page lists", async () => {
   await queue.send("sleeps", "note", ADA.email);
   await until(() => queue.getOverview().then(({ counts }) => counts.pending === 0 && counts.active === 1));
 
-  await until(() => erase(queue, "user:7"));
+  await erase();
 
   expect(done.sort()).toEqual(["mail shields", "mail streams", ...undone.map((fate) => `refund ${fate}`)]);
   expect(await queue.getState(other.id)).toBe("scheduled");
   expect(await keysWith(server, ADA.email)).toEqual({
-    "de:%ak": 3 * 24 * 60,
     [`job:${mail.id}:output`]: 10,
     [`job:${mail.id}:watch`]: 10,
     [`job:${mail.id}:result`]: 5,
   });
-  expect(Object.keys(await keysWith(server, "user:7\0")).filter((key) => key !== "gindex:tags")).toEqual([]);
+  expect(await keysWith(server, "user:7\0")).toEqual({});
 });
 
 it("stops at a refund that is still owed", async () => {
   const { queue, erase } = await setup();
   const { id } = await queue.add("order", { ...ADA, fate: "owes" });
   await until(async () => (await queue.getState(id)) === "dead");
-  await expect(erase(queue, "user:7")).rejects.toThrow(id);
+  await expect(erase()).rejects.toThrow(id);
   expect(await queue.getState(id)).toBe("dead");
-});
-
-it("erases the user's history too, also of the jobs that it has cancelled", async () => {
-  const { erase } = await setup();
-  const world = openWorld();
-  const queue = world.queue(defineQueue("mail", { jobs: { send: {} }, history: { age: "400d" } }));
-  const [ada, bob] = await queue.addBulk(
-    ["user:7", "user:8"].map((tag) => ({ name: "send", data: {}, opts: { tags: [tag] } })),
-  );
-  await queue.cancel(bob!.id);
-  expect(await erase(queue, "user:7")).toBe(true);
-  expect([await queue.getEndings(ada!.id), await queue.getState(bob!.id)]).toEqual([[], "dead"]);
 });
