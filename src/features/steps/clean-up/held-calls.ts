@@ -12,6 +12,7 @@ import { owesAnyUndo } from "../blocking/giving-up.ts";
 import { afterReaction, followedOutcomes, stoppedCall } from "../blocking/spent-calls.ts";
 import type { RunParts } from "../execution/run-parts.ts";
 import { entryChange } from "../journal/journal.ts";
+import { PREFIX } from "../journal/journal-fields.ts";
 import { finalStepError } from "../journal/step-errors.ts";
 import { oldFailureOrder } from "../repair/reopen-state.ts";
 import { type Ending, isKind, type StepCall } from "../state/step-call.ts";
@@ -21,8 +22,7 @@ import { runAgain } from "./run-phases.ts";
 export async function holdSpentCall(run: RunParts, error: unknown): Promise<Ending | undefined> {
   const { state, ledger, causes } = run;
   const final = finalStepError(error);
-  if (final?.code !== "step_failed" || !state.version.rules.errorsBlock || state.cancel.reason !== undefined)
-    return undefined;
+  if (final?.code !== "step_failed" || !state.version.rules.errorsBlock) return undefined;
   const name = String(final.details["step"]);
   const escaped = causes.failures.find((call) => call.name === name);
   // A retry reopens a failure from before it.
@@ -34,7 +34,8 @@ export async function holdSpentCall(run: RunParts, error: unknown): Promise<Endi
   const { order = 0 } = call.entry;
   // If the failure has ended the handler at once, the steps that follow later outcomes are in other branches.
   const isFollowed = state.endCauses.has(order) ? followed.has(order) : order <= lastFollowed;
-  if (isFollowed || causes.isHandled(order)) return { error: afterReaction(final) };
+  if (isFollowed || causes.isHandled(order))
+    return state.cancel.reason === undefined ? { error: afterReaction(final) } : undefined;
   // The other children of a fan-out would each cost a run.
   const others = causes.failures.filter((other) => other !== call && (other.entry.order ?? 0) > lastFollowed);
   const held = [call, ...(await spentAmong(run, others))];
@@ -44,11 +45,18 @@ export async function holdSpentCall(run: RunParts, error: unknown): Promise<Endi
   );
 }
 
-async function spentAmong({ tasks, host }: RunParts, failed: readonly StepCall[]): Promise<StepCall<"call">[]> {
-  const calls = failed.flatMap((call) => (isKind(call, "call") && !setsAttempts(call.request.job) ? call : []));
+async function spentAmong(run: RunParts, failed: readonly StepCall[]): Promise<StepCall<"call">[]> {
+  const { tasks, host } = run;
+  const calls = failed.flatMap((call) => (isKind(call, "call") && mayHold(run, call) ? call : []));
   if (calls.length === 0) return [];
   const areSpent = await tasks.during(host.children.areSpent(calls.map(({ entry }) => entry)));
   return calls.filter((_, at) => areSpent[at]);
+}
+
+/** A cancelled job waits only for a commit that nothing takes back. */
+function mayHold({ state, ledger }: RunParts, { request, entry }: StepCall<"call">): boolean {
+  const isIrrevocable = ledger.journal.fields.has(`${PREFIX.irrevocable}${entry.child?.id}`);
+  return !setsAttempts(request.job) && (state.cancel.reason === undefined || isIrrevocable);
 }
 
 /** A workflow without a limit is set to block, or has a caller that may have undos. */

@@ -191,6 +191,24 @@ it("a call whose child an operator removes refunds", async () => {
   expect(await viewAfter(printer.remove(await childId()))).toEqual(REFUNDED);
 });
 
+it.each([
+  [true, BLOCKED, { state: "dead", done: "ship" }],
+  [false, REFUNDED, REFUNDED],
+])("a cancelled order waits for a shielded call only if it is a commit: %s", async (commit, before, after) => {
+  const code: Code = (step, { label }) =>
+    step.shield((own) => own.call("label", label({ backoff: "90s" }), { commit }));
+  const { queue, id, down, viewAfter } = await placeOrder(code);
+  expect(await viewAfter(queue.cancel(id))).toEqual(before);
+  down.clear();
+  expect(await viewAfter(commit ? queue.retry(id) : undefined)).toEqual(after);
+});
+
+it("a workflow with nothing to undo does not wait for the plain siblings of a failed child", async () => {
+  const code: Code = (step, { label }) =>
+    Promise.all([step.call("a", label()), step.call("b", label({ delay: "1h" }))]);
+  expect((await placeOrder(code, { hasUndo: false })).first).toEqual({ state: "dead", done: "" });
+});
+
 it("one retry repeats all the failed children of a fan-out", async () => {
   const code: Code = (step, { label }) => Promise.all(["a", "b", "c"].map((name) => step.call(name, label())));
   const { queue, id, down, notices, viewAfter, first } = await placeOrder(code);
