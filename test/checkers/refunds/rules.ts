@@ -89,6 +89,8 @@ const RULES = {
   },
 
   *unawaitedStepsFinish({ hasReceipt }: Program, { ledger, hasCompleted }: History) {
+    // A cancellation or a deadline ends the wait for them.
+    if (ledger.first("stopped") !== undefined) return;
     if (hasReceipt && hasCompleted && ledger.first("mailed") === undefined) yield "the order has no receipt";
   },
 
