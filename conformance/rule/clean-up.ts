@@ -27,6 +27,22 @@ export const cleanUpScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "no_age_for_failed_clean_up",
+    contract: "A job that dies with a failed clean-up gets no age limit, and `SWEEP` drops one that it already has.",
+    async run(t) {
+      const [failed, crashed] = [await withUndo(t), await withUndo(t)];
+      for (const id of [failed, crashed]) await t.act("SSAVE", [id, "1", "3", "clean_up", "running"]);
+      same(await t.act("RETRY", [failed, "1", "0", "0", "no", "9", "1"]), "dead", "a failure");
+      await t.command("HSET", t.row(crashed), "stalled", "9", "opts", '{"removeOnFail":{"age":1}}');
+      await t.command("ZADD", t.key("active"), "1", crashed);
+      await t.act("SWEEP", ["1", "100", "10000", "1"]);
+      same([await t.field(crashed, "state"), await t.members("expiry")], ["dead", []], "a crash, and the limits");
+      await t.command("ZADD", t.key("expiry"), "1", failed);
+      await t.act("SWEEP", ["1", "100", "9"]);
+      same([await t.field(failed, "state"), await t.members("expiry")], ["dead", []], "an earlier release's limit");
+    },
+  },
+  {
     name: "remove_keeps_undos",
     contract: "With `keep_undos`, `REMOVE` keeps a job whose undos are declared, running or failed.",
     async run(t) {
