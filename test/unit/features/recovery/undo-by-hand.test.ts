@@ -1,6 +1,6 @@
 /** `completeUndo` records an undo that a dead job still owes. */
 
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { type JobOptions, type Step, UnrecoverableError } from "../../../../src/index.ts";
 import { stepWorld } from "../../../support/worlds/test-world.ts";
 
@@ -60,13 +60,29 @@ it("the undos that a forced cancellation has left can be recorded", async () => 
 });
 
 it("a replay need not reach the steps that reacted to a rollback's failed undo", async () => {
-  const { calls, record } = await setup(async (step) => {
+  const refundFee = vi.fn<() => unknown>().mockImplementationOnce(reject);
+  const { queue, id, calls, read, record } = await setup(async (step) => {
     await step.rollback("back").catch(() => step.run("page", () => {}));
+    await step.run("fee", () => {}, { undo: refundFee });
     await ship(step);
   });
   await record("charge");
-  expect(await record("reserve")).toMatchObject({ state: "dead", cleanUp: "done" });
+  await record("reserve");
+  await queue.retry(id, { cleanUp: true });
+  expect(await read()).toMatchObject({ state: "dead", cleanUp: "done" });
   expect(calls).toEqual(["charge", "reserve"]);
+});
+
+it("a shielded step that has failed is not repeated", async () => {
+  const stop = vi.fn<typeof reject>(reject);
+  const { queue, id, read, record } = await setup((step) =>
+    step.wait("never").finally(() => step.shield((own) => own.run("stop", stop))),
+  );
+  await queue.cancel(id);
+  await read();
+  await record("charge");
+  expect(await record("reserve")).toMatchObject({ cleanUp: "failed" });
+  expect(stop).toHaveBeenCalledOnce();
 });
 
 it("a commit in doubt is still reported", async () => {
@@ -92,9 +108,9 @@ it("a charge that a commit has kept from being undone is still reported", async 
 });
 
 it("a failed undo can be recorded while another blocks the job, but not a rollback's", async () => {
-  const { world, broken, read, record } = await setup(async (step) => {
+  const { world, read, record } = await setup(async (step) => {
     await step.rollback("back").catch(() => {});
-    await step.run("hold", () => {}, { undo: () => broken.has("charge") && Promise.reject(new Error("down")) });
+    await step.run("hold", () => {}, { undo: () => Promise.reject(new Error("down")) });
     await step.run("fee", () => {}, { undo: reject });
     await ship(step);
   });

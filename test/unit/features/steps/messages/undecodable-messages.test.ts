@@ -101,13 +101,14 @@ describe.each(Object.entries(DECISIONS))("plain text at a wait with %s", (_, dec
   });
 });
 
-it("a sleep that does not race against the wait ends on time", async () => {
-  const { world, job, sendPlain, states } = await setup((step) =>
-    Promise.all([approval(step), step.sleep("nap", "1h")]),
-  );
+it.each<[string, (step: Step) => Promise<unknown>[]]>([
+  ["the wait", (step) => [DECISIONS["Promise.race"]!(step), step.sleep("nap", "1h")]],
+  ["the sleep", (step) => [approval(step), Promise.race([step.sleep("nap", "1h"), step.wait("alarm")])]],
+])("a parallel sleep ends on time if only %s is in a race", async (_, branches) => {
+  const { world, job, sendPlain, states } = await setup((step) => Promise.all(branches(step)));
   await sendPlain();
   await world.advance("2h");
-  expect(await states(job)).toEqual(["review waiting", "nap completed"]);
+  expect(await states(job)).toEqual(expect.arrayContaining(["review waiting", "nap completed"]));
 });
 
 it("a later wait blocks for the same message, and can discard it", async () => {
