@@ -90,6 +90,12 @@ it("encrypts only the log lines and errors that quote it", async () => {
   expect((await queue.getJob(id))?.error?.message).toBe("No other document");
 });
 
+it("takes no short part of a longer message for a quotation", async () => {
+  const code: Code = ({ step }, verify, log) => step.call("verify", verify).catch(() => log("Asking again"));
+  const { queue, id } = await signUp(code, new UnrecoverableError(`Ask: ${MESSAGE}`));
+  expect(await queue.getLogs(id)).toEqual(["Asking again"]);
+});
+
 it.each([
   ["is short", new UnrecoverableError("HIV"), "HIV"],
   ["has only a code", Object.assign(new UnrecoverableError(""), { code: SECRET }), SECRET],

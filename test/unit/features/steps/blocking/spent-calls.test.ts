@@ -1,5 +1,6 @@
 /** A child that uses up the `attempts` of its definition runs no undo of its callers. */
 
+import { once } from "node:events";
 import { describe, expect, it } from "vitest";
 import {
   type Context,
@@ -27,29 +28,36 @@ interface Setting {
   readonly ifExhausted?: "block" | "dead";
   /** What `label` throws in the outage. */
   readonly thrown?: unknown;
+  /** `label` runs until it is aborted. */
+  readonly hangs?: true;
   readonly removeOnFail?: true;
 }
 
 /** Places an order that is charged, runs `code`, and sends a mail. `ship` is down for its first minute. */
-async function placeOrder(code: Code, { hasUndo = true, ifExhausted, thrown, removeOnFail }: Setting = {}) {
+async function placeOrder(code: Code, setting: Setting = {}) {
+  const { hasUndo = true, ifExhausted, thrown, hangs, removeOnFail } = setting;
   const { down, done, tries, work } = providers();
   const world = openWorld({ checkedQueue: "orders" });
-  const defaultJobOptions = { attempts: 2, backoff: "1s", ...(removeOnFail && { removeOnFail }) } as const;
+  const retention = { ...(removeOnFail && { removeOnFail }) };
+  const defaultJobOptions = { attempts: 2, backoff: "1s", ...retention } as const;
   const printing = defineQueue("printing", { jobs: { label: {} }, defaultJobOptions });
   const parts = defineQueue("parts", {
     workflows: { item: {}, single: { opts: { attempts: 1 } }, middle: {}, picky: { opts: { attempts: 3 } } },
+    defaultJobOptions: retention,
   });
   const orders = defineQueue("orders", { workflows: { order: { ...(ifExhausted && { ifExhausted }) } } });
   const label = (opts?: JobOptions) => printing.job("label", {}, opts as never) as FlowJob;
   const options = { removeOnComplete: false, heartbeatInterval: "1m", concurrency: 5 } as const;
   const print = () => (thrown !== undefined && down.has("ship") ? Promise.reject(thrown as Error) : work("ship")());
-  world.worker(printing, printing.handlers({ label: print }), { heartbeatInterval: "1m" });
+  const hang = (_: unknown, { signal }: Pick<Context, "signal">) =>
+    once(signal, "abort").then(() => signal.throwIfAborted());
+  world.worker(printing, printing.handlers({ label: hangs ? hang : print }), { heartbeatInterval: "1m" });
   const partHandlers = parts.handlers({
     async item(_, { step }) {
       await step.run("charge", () => {}, { undo: work("item refund") });
       await step.sleep("pack", "5m");
     },
-    single: (_, { step }) => step.run("ship", work("ship")),
+    single: (_, { step }) => step.run("ship", print),
     middle: (_, { step }) => step.call("label", label()),
     picky: (_, { step }) => step.run("ship", work("ship"), { attempts: 1 }),
   });
@@ -68,7 +76,7 @@ async function placeOrder(code: Code, { hasUndo = true, ifExhausted, thrown, rem
   /** Lets time pass, and returns what a user sees of the order. */
   async function viewAfter(call?: Promise<unknown>, time: "1m" | "10m" | "20m" = "1m") {
     await call;
-    await world.advance(time);
+    await world.clock.advance(time);
     const { state, blocked } = (await queue.getJob(id))!;
     return { state: blocked === undefined ? state : "blocked", done: done.join() };
   }
@@ -133,8 +141,21 @@ describe.each(Object.keys(WAYS))("a child of %s", (way) => {
     expect((await placeOrder(call(opts), setting)).first).toEqual(REFUNDED);
   });
 
-  it("refunds if an operator cancels it", async () => {
-    const { printer, childId, viewAfter } = await placeOrder(call({ backoff: "1h" }));
+  it("refunds nothing while its own retry waits for a worker", async () => {
+    const { queue, id, printer, childId, down, viewAfter } = await placeOrder(call());
+    await printer.pause();
+    await printer.retry(await childId());
+    down.clear();
+    expect((await viewAfter(queue.retry(id))).done).toBe("");
+    expect(await viewAfter(printer.resume())).toEqual(SHIPPED);
+  });
+
+  it.each<[string, Setting]>([
+    ["waits", {}],
+    ["runs", { hangs: true }],
+    ["runs, and it is deleted", { hangs: true, removeOnFail: true }],
+  ])("refunds if an operator cancels it while it %s", async (_, setting) => {
+    const { printer, childId, viewAfter } = await placeOrder(call({ backoff: "1h" }), setting);
     expect(await viewAfter(printer.cancel(await childId(), "out of paper"))).toEqual(REFUNDED);
   });
 
@@ -185,6 +206,26 @@ it.each<[string, Code]>([
 function rethrow(cause: unknown): never {
   throw new Error("No label", { cause });
 }
+
+it.each<[string, "picky" | "single", Setting]>([
+  ["gives up, and is deleted", "picky", { removeOnFail: true }],
+  ["has one attempt, and is rejected in a step", "single", { thrown: new UnrecoverableError("No") }],
+])("a child workflow that %s refunds", async (_, name, setting) => {
+  expect((await placeOrder((step, { part }) => step.call(name, part(name)), setting)).first).toEqual(REFUNDED);
+});
+
+it("a grandchild that an operator cancels refunds", async () => {
+  const code: Code = (step, { label, part }) => step.call("item", { ...part("item"), children: [label()] });
+  const { printer, childId, viewAfter } = await placeOrder(code, { hangs: true });
+  expect(await viewAfter(printer.cancel(await childId(), "out of paper"))).toEqual(REFUNDED);
+});
+
+it("a wide fan-out is blocked without a run for each child", async () => {
+  const code: Code = (step, { label }) =>
+    Promise.all([..."abcdefghijklmnopqrst"].map((name) => step.call(name, label())));
+  const { queue, id } = await placeOrder(code);
+  expect((await queue.getJob(id))?.attempts).toBeLessThan(20);
+});
 
 it("a call whose child an operator removes refunds", async () => {
   const { printer, childId, viewAfter } = await placeOrder(WAYS["step.call"]!({ backoff: "1h" }));
