@@ -7,6 +7,7 @@
  * steps start and commit, so it is derived from the journal each time.
  */
 
+import { hiddenStepsText } from "../journal/hidden-steps.ts";
 import { owesUndo, type StepJournal } from "../journal/journal.ts";
 import { FIELD } from "../journal/journal-fields.ts";
 import type { FunctionEntry, StepEntry } from "../journal/step-entry.ts";
@@ -28,9 +29,13 @@ export function wouldUndo(journal: StepJournal): boolean {
   return journal.entries.values().some(awaitsChildren) || owesAnyUndo(journal);
 }
 
-/** Whether the job has an undo of its own to run. A failure hook reverses nothing. */
+/**
+ * Whether the job has an undo of its own to run, or one that a commit for other work has kept from it, which an
+ * operator would have to do by hand. A failure hook reverses nothing.
+ */
 export function owesAnyUndo(journal: StepJournal): boolean {
-  return journal.entries.entries().some(([name, { hook }]) => hook !== true && owesUndo(journal, name));
+  if (journal.entries.entries().some(([name, { hook }]) => hook !== true && owesUndo(journal, name))) return true;
+  return hiddenStepsText(journal, Infinity) !== undefined;
 }
 
 /** The limit that holds now. A job that is already cleaning up has none, so its undos and hooks are never given up. */

@@ -250,6 +250,18 @@ it("a workflow with nothing to undo does not wait for the plain siblings of a fa
   expect((await placeOrder(code, { hasUndo: false })).first).toEqual({ state: "dead", done: "" });
 });
 
+it.each([
+  ["another item's commit", "charge-b", "blocked"],
+  ["its own commit", "reserve-a", "dead"],
+])("an order with a step that %s covers", async (_, name, state) => {
+  const code: Code = async (step, { label }) => {
+    for (const each of ["charge-a", name]) await step.run(each, () => {}, { undo() {} });
+    await step.run("ship-a", () => {}, { commit: true });
+    await step.call("label", label());
+  };
+  expect((await placeOrder(code, { hasUndo: false })).first).toEqual({ state, done: "" });
+});
+
 it("one retry repeats all the failed children of a fan-out", async () => {
   const code: Code = (step, { label }) => Promise.all(["a", "b", "c"].map((name) => step.call(name, label())));
   const { queue, id, down, notices, viewAfter, first } = await placeOrder(code);
