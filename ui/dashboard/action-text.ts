@@ -25,6 +25,9 @@ const TITLES: Record<ActionName, string> = {
   changeScheduler: "Change scheduler",
   changeWorker: "Change worker",
   repair: "Repair queue",
+  changeTenant: "Change tenant",
+  cancelTenant: "Cancel jobs of a tenant",
+  eraseTenant: "Erase tenant",
 };
 
 /** The changes of a job that are named as their buttons are. Any other change replaces the word "Change". */

@@ -3,7 +3,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { finishedFacts, type SelectedJob } from "../../src/integrations/dashboard/selection-facts.ts";
 import { Notice } from "../component/surfaces.tsx";
-import { type Input, perform, read } from "./api.ts";
+import { type Input, type Output, perform, read } from "./api.ts";
 import { Scope } from "./bulk-dialog.tsx";
 import { Action, closeDialog, errorText, Modal, report, useClose, withWarnings } from "./dialog.tsx";
 import { countOutOf, plural } from "./format.ts";
@@ -22,7 +22,7 @@ export function CancelAction({ everything, ...input }: Props & { everything: str
 
 export function CancelDialog({ selected, ...filter }: Props) {
   const ids = selected?.map(({ id }) => id);
-  const [target, setTarget] = useState<{ count: number; marked?: number; until?: number } | undefined>(
+  const [target, setTarget] = useState<({ count: number } & Partial<Output<"cancelCount">>) | undefined>(
     ids && { count: ids.length },
   );
   const [status, setStatus] = useState<"busy" | Error>();
@@ -36,7 +36,7 @@ export function CancelDialog({ selected, ...filter }: Props) {
     setStatus("busy");
     const reply = await perform("cancelJobs", { ...filter, ids, until: target?.until }, finishedFacts(selected ?? []));
     close();
-    const rest = reply.count < total ? " The others had finished, or were cancelled already." : "";
+    const rest = reply.count < total ? " The others had finished, were cancelled already, or were spared." : "";
     report(withWarnings(`Cancelled ${countOutOf(reply.count, total)}.${rest}`, reply));
   }
   const label = `Cancel ${plural(total, "job")}`;
@@ -52,6 +52,9 @@ export function CancelDialog({ selected, ...filter }: Props) {
           Bulk retries will skip them.
         </Notice>
       )}
+      {target?.warnings?.map((warning) => (
+        <Notice key={warning} tone="warn" title={warning} />
+      ))}
       {status instanceof Error && (
         <div role="alert">
           <Notice tone="bad" title={target ? errorText(status) : status.message} />

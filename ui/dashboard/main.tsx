@@ -23,6 +23,7 @@ import { Overview } from "./view/overview.tsx";
 import { QueuePage } from "./view/queue.tsx";
 import { Schedulers } from "./view/schedulers.tsx";
 import { Streams } from "./view/streams.tsx";
+import { TenantPage } from "./view/tenant.tsx";
 import { Workers } from "./view/workers.tsx";
 
 const VIEWS: Record<string, FunctionComponent<{ queue?: string }>> = {
@@ -68,6 +69,9 @@ function View({ overview }: { overview: Reading<Output<"overview">> }) {
           )}
         </Route>
       )}
+      <Route path="/tenant">
+        <TenantPage />
+      </Route>
       {queue && <Route path="/:tab">{({ tab }) => <QueuePage queue={queue} tab={tab} />}</Route>}
       <Route path="/overview">
         <Overview overview={overview} />

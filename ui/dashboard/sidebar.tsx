@@ -10,6 +10,7 @@ import {
   ScrollText,
   Search,
   TriangleAlert,
+  UserRound,
   Workflow,
 } from "lucide-preact";
 import { useStore } from "../component/store.ts";
@@ -24,6 +25,7 @@ import { toneOf } from "./view/overview.tsx";
 const LINKS = {
   Overview: LayoutDashboard,
   Jobs: List,
+  Tenant: UserRound,
   Failures: TriangleAlert,
   Flows: Workflow,
   Schedulers: CalendarClock,

@@ -15,7 +15,7 @@ export interface DashboardAction {
   readonly outcome: string;
   /** Why it was refused, if the outcome is `state` or `forbidden`. */
   readonly message?: string;
-  /** What a save, edit or cancellation had already changed when it failed. */
+  /** What a save, edit, cancellation or erasure had already changed when it failed. */
   readonly applied?: string;
   /** The number of jobs that a bulk action changed. */
   readonly count: number | undefined;
@@ -36,7 +36,7 @@ export class ActionLog {
   }
 
   async record(action: Omit<DashboardAction, "at">): Promise<void> {
-    const { payload, cursor, limit: _limit, ...rest } = action.input;
+    const { payload, cursor, limit: _limit, home: _home, ...rest } = action.input;
     const input = payload === undefined ? rest : { ...rest, payload: "[omitted]" };
     const entry = { ...action, input, at: this.#ports.clock.now() };
     const [last] = this.entries;

@@ -57,7 +57,8 @@ interface Attempt extends Intent {
 export async function applyOnce(services: Services, attempt: Attempt): Promise<object> {
   const { engine, directory } = services;
   const { action, input, id, seen } = attempt;
-  const queue = await directory.get(String(input["queue"]));
+  // An action on several queues names the one that stores its receipt.
+  const queue = await directory.get(String(input["queue"] ?? input["home"]));
   const prefix = new QueueKeys(queue.name).base + ACTION_PREFIX;
   const receipt = { key: prefix + id, value: STARTED, ms: RECEIPT_MS };
   const earlier = await claim(engine, receipt, (value) => value !== STARTED);

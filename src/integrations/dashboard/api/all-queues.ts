@@ -10,16 +10,16 @@ import { assertTagSearchable, endpoint, OPTIONAL_TEXT, type Services } from "./e
 import { lookUpJob, type QueuedJob } from "./find-job.ts";
 import { samplesOf } from "./overview.ts";
 
-const PAGE_JOBS = 50;
+export const PAGE_JOBS = 50;
 
 /** A request ends once it has examined this many jobs, even if it has found nothing. */
-const BUDGET = 10_000;
+export const BUDGET = 10_000;
 
 /** A request that has found the job with the exact ID only looks briefly for others. */
 const BUDGET_AFTER_EXACT = 500;
 
 /** What each read of a page costs at least. */
-const READ_COST = 25;
+export const READ_COST = 25;
 
 /** Where the next page starts: a state, a queue, and the cursor of that queue's search. */
 const PLACE = v.tuple([v.picklist(SHOWN_STATES), v.string(), v.nullish(v.string())]);

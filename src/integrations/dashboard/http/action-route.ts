@@ -29,8 +29,8 @@ interface ActionRequest {
   readonly action: Endpoint;
   readonly viewer: Viewer;
   readonly readBody: () => Promise<string>;
-  /** Called after the action has been tried, with the name of its queue. */
-  readonly onTried: (queue: string) => Promise<void>;
+  /** Called after the action has been tried, with the name of its queue if it has one. */
+  readonly onTried: (queue: string | undefined) => Promise<void>;
 }
 
 /** Returns the action's reply. */
@@ -45,15 +45,27 @@ export async function handleAction(services: Services, request: ActionRequest): 
     assertReachable(services.engine);
     isTried = true;
     const reply = await (intent ? applyOnce(services, { ...intent, action, input }) : action.run(services, input));
-    const { count, isReplay } = (reply ?? {}) as { count?: number; isReplay?: true };
-    await services.log.record(isReplay ? { ...entry, outcome: "replayed" } : { ...entry, outcome: "ok", count });
+    await services.log.record({ ...entry, ...outcomeOf(reply ?? {}) });
     return reply ?? {};
   } catch (error) {
     await services.log.record({ ...entry, ...failureOf(error) });
     throw error;
   } finally {
-    if (isTried) await request.onTried(String(input["queue"]));
+    if (isTried) await request.onTried(input["queue"] as string | undefined);
   }
+}
+
+/** The parts of a reply that are recorded. */
+interface Recorded {
+  readonly count?: number;
+  readonly isReplay?: true;
+  /** Present if the action has ended with work left, which its reply describes. */
+  readonly incomplete?: { readonly code: string; readonly applied: string };
+}
+
+function outcomeOf({ count, isReplay, incomplete }: Recorded): Pick<DashboardAction, "outcome" | "count" | "applied"> {
+  if (isReplay) return { outcome: "replayed", count: undefined };
+  return incomplete ? { outcome: incomplete.code, applied: incomplete.applied, count } : { outcome: "ok", count };
 }
 
 function failureOf(error: unknown): Pick<DashboardAction, "outcome" | "message" | "applied"> {

@@ -376,4 +376,42 @@ export const SCENES: Record<keyof typeof ACTIONS, Record<string, Scene>> = {
       };
     },
   },
+  changeTenant: {
+    Pause: async ({ queue }) => ({
+      at: ["tenant", { lane: queue.name }],
+      prepare: by("Pause"),
+      button: "Pause lane",
+      read: async () => (await queue.lane(queue.name).counts()).isPaused,
+      applied: true,
+      stale: ["The lane has already been paused"],
+    }),
+  },
+  cancelTenant: {
+    async "Cancel all jobs"(shop) {
+      const lane = shop.queue.name;
+      await jobIn(shop, ["order", "scheduled"], { lane });
+      return {
+        at: ["tenant", { lane }],
+        prepare: by("Cancel all jobs"),
+        button: "Cancel jobs",
+        read: () => shop.ledger,
+        applied: ["charge", "refund"],
+        stale: ["Cancelled 0 jobs"],
+      };
+    },
+  },
+  eraseTenant: {
+    async "Erase tenant"(shop) {
+      const tag = shop.queue.name;
+      const { getState } = await jobIn(shop, ["order", "scheduled"], { tags: [tag] });
+      return {
+        at: ["tenant", { tag }],
+        prepare: by("Erase tenant", { name: tag }),
+        button: "Erase",
+        read: async () => [await getState(), ...shop.ledger],
+        applied: ["absent", "charge", "refund"],
+        stale: ["The tenant was erased. Removed 0 jobs"],
+      };
+    },
+  },
 };
