@@ -6,7 +6,7 @@ export const HOUR_MS = 3_600_000;
 
 const DEATHS = ["error", "expiry", "deadline", "workflow", "kept", "owing", "cancellation"] as const;
 
-/** How the jobs of an episode die. `kept` ones fail with `removeOnFail: false`, and `owing` ones with an age and a failed undo. */
+/** How a job dies. `kept` ones fail with `removeOnFail: false`, and `owing` ones with an age and a failed undo. */
 export type Death = (typeof DEATHS)[number];
 
 /** Some deaths, then an outage that kills many more jobs, then a quiet time. */

@@ -1,4 +1,4 @@
-/** A sandboxed workflow is blocked by the values that block any other: the worker decides, and its error crosses over. */
+/** A sandboxed workflow is blocked by the same values as any other. Only its worker has the schema and codec. */
 
 import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";

@@ -75,14 +75,9 @@ function slowOutput(encodeMs: number, { isAwaited = false } = {}) {
   return t;
 }
 
-it("a job that has returned in time does not time out while its last output is stored", async () => {
-  const t = slowOutput(TIMEOUT_MS / 2);
+it.each([0.5, 5])("a job that has returned in time completes after output that takes %d timeouts", async (timeouts) => {
+  const t = slowOutput(timeouts * TIMEOUT_MS);
   expect(await t.result(await t.started())).toBe("ok");
-});
-
-it("the last output gets one more timeout at most", async () => {
-  const t = slowOutput(1.5 * TIMEOUT_MS);
-  expect((await t.finished(await t.started(), "dead")).lastError).toContain("timeout of 1000 ms");
 });
 
 it("a handler that is still running gets no more time for its output", async () => {
