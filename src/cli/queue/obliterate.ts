@@ -24,7 +24,7 @@ export const obliterateCommand = defineQueueCommand<RemovalOptions>({
   isReadonly: false,
   declare: (command) =>
     command
-      .option("--force", "pause the queue and also delete active jobs, and workflows whose undos then never run")
+      .option("--force", "pause the queue and also delete active jobs, and undos and refunds that then never run")
       .option(...DRY_RUN_OPTION)
       .option(...YES_OPTION),
   run: (call) => runRemoval(call, removalOf(call)),

@@ -7,8 +7,6 @@ import { attachRows, hasHistory } from "./history-link.ts";
 import { saveSnapshots } from "./save-snapshots.ts";
 import { SnapshotCommands } from "./snapshot-commands.ts";
 
-export { eraseHistory, type HistorySubject } from "./history-erasure.ts";
-
 /** `Queue` documents it. */
 export async function setHistory(place: QueuePlace, change: "attach" | "off"): Promise<void> {
   if (change === "attach") return await attachRows(place, requireHistory(place));

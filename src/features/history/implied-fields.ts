@@ -1,12 +1,12 @@
 /** Gives a past job the lane and tags that its data implies, so that its row is in their indexes. */
 
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
-import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
 import type { Definition } from "../job/definition.ts";
 import { encodeTags } from "../job/job-tags.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import { hasNoLane, impliedBy, type RuleSource } from "../search/implied-matches.ts";
-import type { PastJob } from "./past-job.ts";
+import { type PastJob, storedJobOf } from "./past-job.ts";
 
 /** Returns what {@link addImpliedFields} needs of a definition. */
 export function ruleSourceOf({ store }: Definition): RuleSource {
@@ -16,10 +16,7 @@ export function ruleSourceOf({ store }: Definition): RuleSource {
 
 /** Changes only a job that has no lane or no tags. One whose data cannot be decoded is recorded as it is. */
 export async function addImpliedFields(source: RuleSource, { fields }: PastJob): Promise<void> {
-  const [name, lane] = ["name", "group"].map((field) =>
-    fields.has(field) ? textOf(fields.get(field) ?? "") : undefined,
-  );
-  const job = { ...(name !== undefined && { name }), lane, payload: fields.get("payload") ?? "" };
+  const job = storedJobOf(fields, "payload");
   const lacksLane = source.rules?.laneOf !== undefined && hasNoLane(job);
   const lacksTags = source.rules?.tagsOf !== undefined && !fields.has("tags");
   const implied = lacksLane || lacksTags ? await impliedBy(source, job).catch(() => undefined) : undefined;

@@ -9,6 +9,7 @@ import { ifDenied } from "../../core/engine/connection-errors.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { unlessThrown } from "../../core/support/unless-thrown.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { NAME_DEFAULT, NAME_LANE_PREFIX } from "../../protocol/shared-values.ts";
 import { readListedWorkers } from "../admin/worker-registry.ts";
@@ -65,6 +66,7 @@ interface Reach {
   /** Whether the queue derives lanes and tags, even if the caller cannot. */
   readonly derivesLanes: boolean;
   readonly derivesTags: boolean;
+  readonly jobNames?: readonly string[] | undefined;
   /** Also tests the jobs that have other tags, as an erasure must. */
   readonly isThorough?: boolean;
 }
@@ -78,16 +80,18 @@ export class ImpliedMatches {
   readonly isThorough: boolean;
   /** The jobs that may match, but whose data could not be tested: the caller lacks the definition or a codec's key. */
   uncheckedCount = 0;
-  /** Whether the search for such jobs has ended at its limit, so that there may be more. */
+  /** Whether the search for such jobs has ended at its limit or at a denial, so that there may be more. */
   hasStoppedEarly = false;
   /** Whether a job has lacked the tags that its data implies, whichever those are. */
   hasMetUntagged = false;
   readonly #source: ScanSource;
   readonly #filter: JobFilter;
+  readonly #jobNames: readonly string[] | undefined;
 
   constructor(source: ScanSource, filter: JobFilter, reach: Reach = reachOf(source)) {
     this.#source = source;
     this.#filter = filter;
+    this.#jobNames = reach.jobNames;
     this.mayLackLane = filter.lane !== undefined && reach.derivesLanes;
     this.mayLackTag = filter.tag !== undefined && reach.derivesTags;
     this.isThorough = reach.isThorough === true;
@@ -140,12 +144,22 @@ export class ImpliedMatches {
 
   /** Returns the sets in which pending jobs wait until they move: the one without a lane, and those of job names. */
   async unmovedLanes(): Promise<Bytes[]> {
-    const { engine, queue, rules } = this.#source;
-    const lanes = rules?.jobNames?.map((name) => bytesOf(NAME_LANE_PREFIX + name)) ?? [];
-    if (rules?.jobNames === undefined)
-      for await (const names of laneNameSnapshot(engine, new QueueKeys(queue)))
+    const lanes = this.#jobNames?.map((name) => bytesOf(NAME_LANE_PREFIX + name)) ?? [];
+    if (this.#jobNames === undefined)
+      for await (const names of this.lanePages())
         lanes.push(...names.filter((name) => name.startsWith(NAME_LANE_PREFIX)));
     return ["", ...lanes.filter((lane) => lane !== bytesOf(this.#filter.lane ?? "")).sort()];
+  }
+
+  /** Yields the queue's lanes. The roles of workers and producers may not list them, and then leave them unchecked. */
+  async *lanePages(): AsyncGenerator<Bytes[]> {
+    const { engine, jobs, queue } = this.#source;
+    try {
+      yield* laneNameSnapshot(engine, new QueueKeys(queue));
+    } catch (error) {
+      if (this.isThorough || !isEchoMQError(error, "permission")) throw error;
+      this.hasStoppedEarly ||= (await jobs.getCounts(queue, ["lanes"]).catch(ifDenied))?.lanes !== 0;
+    }
   }
 
   /** Says what could not be checked, if anything. */
@@ -154,7 +168,7 @@ export class ImpliedMatches {
     const { lane, tag } = this.#filter;
     const owner = this.mayLackTag ? `the tag ${quote(tag)}` : `the lane ${quote(lane)}`;
     const jobs = this.hasStoppedEarly ? "any other job" : `${this.uncheckedCount} other job(s)`;
-    return `Could not check whether the data of ${jobs} implies ${owner}. That needs the queue's definition and codec.`;
+    return `Could not check whether the data of ${jobs} implies ${owner}. That needs the queue's definition, its codec, and ACL permissions to list lanes (LRANGE, SSCAN, HSCAN).`;
   }
 
   /** Logs the {@link warning}, if there is one. */
@@ -178,12 +192,14 @@ export class ImpliedMatches {
 async function readWorkersReach({ engine, queue }: ScanSource, ifNone: boolean): Promise<Reach> {
   const workers = (await readListedWorkers({ engine, keys: new QueueKeys(queue) }).catch(ifDenied)) ?? [];
   if (workers.length === 0) return { derivesLanes: ifNone, derivesTags: ifNone };
-  return {
-    derivesLanes: workers.some(({ lanedNames }) => lanedNames.length > 0),
-    derivesTags: workers.some(({ derivesTags }) => derivesTags),
-  };
+  const jobNames = [...new Set(workers.flatMap(({ lanedNames }) => lanedNames.map(String)))];
+  return { derivesLanes: jobNames.length > 0, derivesTags: workers.some(({ derivesTags }) => derivesTags), jobNames };
 }
 
 function reachOf({ rules }: RuleSource): Reach {
-  return { derivesLanes: rules?.laneOf !== undefined, derivesTags: rules?.tagsOf !== undefined };
+  return {
+    derivesLanes: rules?.laneOf !== undefined,
+    derivesTags: rules?.tagsOf !== undefined,
+    jobNames: rules?.jobNames,
+  };
 }

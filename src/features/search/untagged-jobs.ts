@@ -10,7 +10,6 @@ import { laneKey } from "../../transition/store/keys.ts";
 import { listKey } from "../admin/list-key.ts";
 import { memberPages } from "../command/id-page.ts";
 import { readEach, readFields } from "../command/job-place.ts";
-import { laneNameSnapshot } from "../command/lane-names.ts";
 import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { IdSet } from "./id-set.ts";
@@ -55,12 +54,14 @@ export async function* untaggedPages(
   if (mayTrust && trustedUntil.has(source)) trustedUntil.set(source, clock.now() + TRUST_MS);
   const seen = new IdSet();
   let count = 0;
-  for (const state of WALK.filter((each) => states.includes(each))) {
-    for await (const page of statePages(source, state)) {
+  for (const state of states.length === 1 ? states : WALK.filter((each) => states.includes(each))) {
+    for await (const page of statePages(source, state, implied)) {
       const ids = page.filter((id) => isValidId(id) && seen.add(id));
       count += ids.length;
-      implied.hasStoppedEarly ||= count > SHORT_QUEUE_JOBS && !isThorough && rules?.tagsOf === undefined;
-      if (implied.hasStoppedEarly) return;
+      if (count > SHORT_QUEUE_JOBS && !isThorough && rules?.tagsOf === undefined) {
+        implied.hasStoppedEarly = true;
+        return;
+      }
       const fields = isThorough ? [] : await readEach(ids, (id) => readFields(engine, { id, queueName }, "tags"));
       yield ids.filter((_, at) => fields[at]?.[0] === undefined);
     }
@@ -69,11 +70,15 @@ export async function* untaggedPages(
   else if (mayTrust) trustedUntil.set(source, clock.now() + TRUST_MS);
 }
 
-async function* statePages({ engine, queue }: QueuePlace, state: ListedState): AsyncGenerator<string[]> {
+async function* statePages(
+  { engine, queue }: QueuePlace,
+  state: ListedState,
+  implied: ImpliedMatches,
+): AsyncGenerator<string[]> {
   const keys = new QueueKeys(queue);
   yield* memberPages(engine, listKey(keys, state, undefined));
   if (state !== "pending") return;
-  for await (const lanes of laneNameSnapshot(engine, keys)) {
+  for await (const lanes of implied.lanePages()) {
     // Most lanes are short, so their first pages are read together.
     const walks = lanes.map((lane) => memberPages(engine, laneKey(keys.base, lane)));
     const firsts = await readEach(walks, (walk) => walk.next());

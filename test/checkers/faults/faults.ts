@@ -214,6 +214,19 @@ export const FAULTS = {
     [RETRY_LOSSES, "holdsMessages(each) && !isDecided", "false"],
     ["features/recovery/retry/operator-retry.ts", '=== "redeliver" && holdsMessages(effects)', '=== "never"'],
   ],
+  "a bulk action takes a refund": [
+    ["features/search/undo-guard.ts", "if (this.isForced) return jobs;", "return jobs;"],
+  ],
+  "a drain takes a refund": [
+    ["transition/logic/remove/drain.ts", "return hasStarted(steps) || isOwed(opts);", "return hasStarted(steps);"],
+  ],
+  "a bulk action misses jobs by name": [
+    [
+      "features/search/implied-matches.ts",
+      "return lacksLane || lacksTag ? undefined : true;",
+      "return !lacksLane && !lacksTag;",
+    ],
+  ],
   "a removal takes a job that owes an undo": [["transition/job/remove.ts", "mode === KEEP_UNDOS &&", "false &&"]],
 } as const satisfies Record<string, readonly Edit[]>;
 

@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
 import { plantedBuild } from "../../faults/plant.ts";
 import { fixedSeeds, randomSeeds } from "../../runner/seeds.ts";
+import { bulkActions } from "./bulk-actions.ts";
 import { checkSeeds, findFaults } from "./checker.ts";
 import { generateProgram } from "./program.ts";
 
@@ -24,4 +25,16 @@ it.for([
   const programs = fixedSeeds(60).map((seed) => ({ ...generateProgram(seed), isForced: false }));
   const found = await findFaults(programs, await plantedBuild(fault), [rule]);
   expect([...found.keys()]).toContain(rule);
+});
+
+it("bulk actions on a tenant keep its refunds, and reach its jobs by name", async () => {
+  await bulkActions.checkSeeds(randomSeeds(100), currentBuild());
+});
+
+it.for([
+  ["a bulk action takes a refund", "each cancelled order is refunded once"],
+  ["a drain takes a refund", "each cancelled order is refunded once"],
+  ["a bulk action misses jobs by name", "no other job of the tenant runs"],
+] as const)("the checker finds that %s", async ([fault, rule]) => {
+  await expect(bulkActions.checkSeeds(fixedSeeds(40), await plantedBuild(fault))).rejects.toThrow(rule);
 });

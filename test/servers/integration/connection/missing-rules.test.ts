@@ -5,7 +5,7 @@
  */
 
 import { expect, it, onTestFinished } from "vitest";
-import { type Handler, Queue, UnrecoverableError, Worker } from "../../../../src/index.ts";
+import { defineQueue, type Handler, Queue, UnrecoverableError, Worker } from "../../../../src/index.ts";
 import { RecordingLogger } from "../../../../src/integrations/testing/test-ports.ts";
 import { startServer } from "../../../support/server/start-server.ts";
 import { until } from "../../../support/until.ts";
@@ -89,4 +89,17 @@ it.each(["+evalsha_ro", "+hstrlen"])("a user without %s cancels plain jobs one b
   await queue.addBulk(ITEMS.map(() => ({ ...ADD, opts: { tags: ["a"] } })));
   expect(await queue.cancelJobs({ tag: "a" })).toBe(ITEMS.length);
   expect(await server.command("ZCARD", "emq:{mail}:pending")).toBe(0);
+});
+
+it("a user who may not list lanes cancels by a definition's tag outside them, and is told so", async () => {
+  const { applyRules, as, admin } = await setup();
+  await applyRules();
+  const options = as("worker");
+  await using queue = new Queue(defineQueue("mail", { jobs: { cart: {} }, tags: () => ["a"] }), options);
+  await using byName = new Queue("mail", admin);
+  await byName.add("cart", {});
+  expect([await queue.cancelJobs({ tag: "a" }), options.logger.messages("warn")]).toEqual([1, []]);
+  await byName.add("cart", {}, { lane: "acme" });
+  expect(await queue.cancelJobs({ tag: "a" })).toBe(0);
+  expect(options.logger.messages("warn")).toEqual([expect.stringContaining("permissions to list lanes")]);
 });
