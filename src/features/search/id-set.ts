@@ -1,6 +1,6 @@
 /** A set of job IDs outside the JavaScript heap, so that a scan of millions of jobs fits a small one. */
 
-const ID_BYTES = 14;
+import { ID_BYTES } from "../../protocol/shared-values.ts";
 
 /** An open-addressing table, which takes 28 to 56 bytes for each ID. */
 export class IdSet {

@@ -15,12 +15,11 @@ import { NAME_DEFAULT, NAME_LANE_PREFIX } from "../../protocol/shared-values.ts"
 import { readListedWorkers } from "../admin/worker-registry.ts";
 import { readEach, readFields } from "../command/job-place.ts";
 import { laneNameSnapshot } from "../command/lane-names.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
+import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import type { PageSource } from "../job/job-page.ts";
 import { impliedLane, impliedTags, type JobRules } from "../job/job-rules.ts";
 import { type StandardSchema, validated } from "../payload/schema.ts";
 import { type JobFilter, matches } from "./job-filter.ts";
-import type { ScanSource } from "./job-selector.ts";
 import type { JobSummary } from "./job-summary.ts";
 
 /** How a queue derives a job's lane and tags. */
@@ -31,6 +30,11 @@ export interface DataRules extends Pick<JobRules, "laneOf" | "tagsOf" | "jobName
 /** What it takes to apply those rules to stored data. */
 export interface RuleSource extends Pick<PageSource, "codec" | "payloadBytesMax"> {
   readonly rules?: DataRules;
+}
+
+/** A queue whose jobs are matched. With a definition, it knows all rules that there are. */
+export interface MatchSource extends PageSource, QueuePlace, RuleSource {
+  readonly definition?: object | undefined;
 }
 
 /** A job, a scheduler's template or a past job, with the lane and tags that it has stored. */
@@ -84,11 +88,11 @@ export class ImpliedMatches {
   hasStoppedEarly = false;
   /** Whether a job has lacked the tags that its data implies, whichever those are. */
   hasMetUntagged = false;
-  readonly #source: ScanSource;
+  readonly #source: MatchSource;
   readonly #filter: JobFilter;
   readonly #jobNames: readonly string[] | undefined;
 
-  constructor(source: ScanSource, filter: JobFilter, reach: Reach = reachOf(source)) {
+  constructor(source: MatchSource, filter: JobFilter, reach: Reach = reachOf(source)) {
     this.#source = source;
     this.#filter = filter;
     this.#jobNames = reach.jobNames;
@@ -102,7 +106,7 @@ export class ImpliedMatches {
    * thorough caller assumes so. With `trustsTags`, only stored tags count.
    */
   static async forAction(
-    source: ScanSource,
+    source: MatchSource,
     filter: JobFilter,
     { isThorough = false, trustsTags = false } = {},
   ): Promise<ImpliedMatches> {
@@ -189,7 +193,7 @@ export class ImpliedMatches {
   }
 }
 
-async function readWorkersReach({ engine, queue }: ScanSource, ifNone: boolean): Promise<Reach> {
+async function readWorkersReach({ engine, queue }: MatchSource, ifNone: boolean): Promise<Reach> {
   const workers = (await readListedWorkers({ engine, keys: new QueueKeys(queue) }).catch(ifDenied)) ?? [];
   if (workers.length === 0) return { derivesLanes: ifNone, derivesTags: ifNone };
   const jobNames = [...new Set(workers.flatMap(({ lanedNames }) => lanedNames.map(String)))];

@@ -6,10 +6,9 @@
  */
 
 import { textOf } from "../../protocol/bytes.ts";
-import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
 import type { ListedState } from "../command/state-names.ts";
-import type { PageSource } from "../job/job-page.ts";
-import { ImpliedMatches, type RuleSource } from "./implied-matches.ts";
+import { ImpliedMatches, type MatchSource } from "./implied-matches.ts";
 import { type JobFilter, matchesFailure, matchesSteps, matchesWait } from "./job-filter.ts";
 import { type Candidate, type JobSummary, readCandidate } from "./job-summary.ts";
 import { payloadContains, shownJson } from "./payload-match.ts";
@@ -17,9 +16,7 @@ import { withWait } from "./scheduled-waits.ts";
 import { withCurrentSteps, withStepFailures } from "./workflow-steps.ts";
 
 /** The queue to scan. */
-export interface ScanSource extends PageSource, QueuePlace, RuleSource {
-  readonly definition?: object | undefined;
-}
+export type ScanSource = MatchSource;
 
 /** Finds the matches among the jobs that a scan lists. */
 export interface Selector<Job> {

@@ -1,7 +1,8 @@
 /** No bulk action deletes a job that an undo or a shield has added, or its children, unless it is forced. */
 
 import { describe, expect, it } from "vitest";
-import { type BulkRemovalOptions, Limiter, type Queue } from "../../../../src/index.ts";
+import type { BulkRemovalOptions } from "../../../../src/features/search/undo-guard.ts";
+import { Limiter, type Queue } from "../../../../src/index.ts";
 import { pageOf } from "../../integrations/dashboard/page-of.ts";
 import { type Code, loggedShop } from "../steps/logged-shop.ts";
 

@@ -1,7 +1,7 @@
 /** Every removal by tag or lane halts its jobs, and one over several states follows those that move. */
 
 import { expect, it } from "vitest";
-import { type Queue, UnrecoverableError } from "../../../../src/index.ts";
+import { defineQueue, type Queue, UnrecoverableError } from "../../../../src/index.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
 import { pageOf } from "../../integrations/dashboard/page-of.ts";
 
@@ -72,4 +72,49 @@ it.each(
   before("CLEAN", () => queue.retryJobs({}));
   await queue.removeJobs({ ...filter, state: ["pending", "scheduled", "dead"] }, options);
   expect((await queue.searchJobs(filter)).jobs).toEqual([]);
+});
+
+it("removeJobs follows a job that dies after it was read", async () => {
+  const { world, queue, before } = await setup(1);
+  before("CLEAN", async () => {
+    world.worker("q", () => Promise.reject(new UnrecoverableError("No"))).on("failed", () => {});
+    await world.advance(10);
+  });
+  expect(await queue.removeJobs({ name: "mail", state: ["pending", "dead"] })).toBe(1);
+});
+
+it("removeJobs takes a job that a worker was moving to its lane", async () => {
+  const { world, before } = await setup(0);
+  const [isClaimed, mayMove] = [Promise.withResolvers<undefined>(), Promise.withResolvers<undefined>()];
+  let isSlow = false;
+  const validate = async (value: unknown) => {
+    if (isSlow) {
+      isClaimed.resolve(undefined);
+      await mayMove.promise;
+    }
+    return { value };
+  };
+  const data = { "~standard": { version: 1, vendor: "test", validate } } as const;
+  const mail = defineQueue("q", { jobs: { mail: { data } }, lane: () => "acme" });
+  await world.queue("q").add("mail", {});
+  const ran: string[] = [];
+  // The job is active when the removal first tries it, and in its lane right afterwards.
+  before("CLEAN", async () => {
+    isSlow = true;
+    world.worker(mail, ({ id }) => void ran.push(id));
+    await isClaimed.promise;
+  });
+  const { connection } = world;
+  const command = connection.command.bind(connection);
+  connection.command = async (args) => {
+    if (isSlow && args[0] === "PUBLISH") {
+      isSlow = false;
+      mayMove.resolve(undefined);
+      await world.advance(10);
+    }
+    return await command(args);
+  };
+  expect(await world.queue(mail).removeJobs({ lane: "acme", state: "pending" })).toBe(1);
+  await world.advance("1m");
+  expect(ran).toEqual([]);
 });

@@ -109,6 +109,14 @@ it.each(["cancelled", "drained"])("an undo deletes a job that was %s", async (ho
   expect([await q.state("1"), await q.job("2")]).toEqual(["active", undefined]);
 });
 
+it("an undo keeps a drained job that an undo or a shield has added", async () => {
+  const q = await reserved();
+  await q.engine.command(["HSET", `emq:{q}:job:${q.id("2")}`, "opts", '{"owed":1}']);
+  await q.queue.drain();
+  await q.end("2", "undo");
+  expect(await q.state("2")).toBe("pending");
+});
+
 it.each([
   [false, "dead"],
   [true, undefined],
