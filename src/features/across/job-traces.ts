@@ -86,20 +86,24 @@ export async function eraseNames({ engine, queue }: QueuePlace, jobs: readonly T
   }
 }
 
-/** Deletes the jobs' records from the stream of stored events, up to its present end. */
-export async function eraseEvents({ engine, queue }: QueuePlace, jobs: readonly TracedJob[]): Promise<void> {
+/** Returns a function that deletes the jobs' stored events. Each call reads from where the last one has ended. */
+export function eventEraser({ engine, queue }: QueuePlace, jobs: readonly TracedJob[]): () => Promise<void> {
   const key = eventStreamKey(new QueueKeys(queue).base);
-  if ((await engine.command(["EXISTS", key])) === 0) return;
-  const [last] = listOf(await engine.command(["XREVRANGE", key, "+", "-", "COUNT", "1"]));
-  if (last === undefined) return;
   const ids = new Set(jobs.map(({ id }) => id));
-  const end = bytesReply(listOf(last)[0]);
-  for (let from = "-", after = ""; after !== end; from = `(${after}`) {
-    const page = listOf(await engine.command(["XRANGE", key, from, end, "COUNT", String(PAGE)])).map(listOf);
-    const own = page.filter(([, fields]) => ids.has(pairsOf(fields).get("job") ?? ""));
-    if (own.length > 0) await engine.command(["XDEL", key, ...own.map(([entry]) => bytesReply(entry))]);
-    after = optionalBytes(page[PAGE - 1]?.[0] ?? null) ?? end;
-  }
+  let from = "-";
+  return async () => {
+    if ((await engine.command(["EXISTS", key])) === 0) return;
+    const [last] = listOf(await engine.command(["XREVRANGE", key, "+", "-", "COUNT", "1"]));
+    if (last === undefined) return;
+    const end = bytesReply(listOf(last)[0]);
+    for (let count = PAGE; count === PAGE;) {
+      const page = listOf(await engine.command(["XRANGE", key, from, end, "COUNT", String(PAGE)])).map(listOf);
+      const own = page.filter(([, fields]) => ids.has(pairsOf(fields).get("job") ?? ""));
+      if (own.length > 0) await engine.command(["XDEL", key, ...own.map(([entry]) => bytesReply(entry))]);
+      count = page.length;
+      if (count > 0) from = `(${bytesReply(page.at(-1)?.[0])}`;
+    }
+  };
 }
 
 /** For jobs that are gone. */

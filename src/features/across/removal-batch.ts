@@ -14,10 +14,10 @@ import { flushSignals } from "../flow/relay/flow-delivery.ts";
 import { RowErasure } from "../history/history-erasure.ts";
 import type { Erasure } from "./erasure-report.ts";
 import {
-  eraseEvents,
   eraseNames,
   eraseOutcomes,
   eraseTags,
+  eventEraser,
   missingAmong,
   pagesOf,
   type TracedJob,
@@ -49,8 +49,8 @@ export interface BatchOwner {
 /** Each batch reads through a queue's names and events, so it is large: about 30 MB of heap. */
 const BATCH_JOBS = 100_000;
 
-/** Each removal of an unfinished job adds to the backlog of history, until its slice is erased there. */
-const SLICE_JOBS = 5000;
+/** Each removal adds a stored event and a snapshot, which use up the queue's limits until its slice is done. */
+const SLICE_JOBS = 2000;
 
 /** A job can be large, or make the server search the ring of lanes. */
 const CALL_JOBS = 20;
@@ -81,18 +81,19 @@ export class RemovalBatch {
   async flush(): Promise<void> {
     const members = this.#members;
     this.#members = [];
-    const queues = byQueue(members);
-    for (const [place, jobs] of queues) {
+    const eraseEvents = new Map<string, () => Promise<void>>();
+    for (const [place, jobs] of byQueue(members)) {
       this.#owner.changed.set(place.queue, place);
       await eraseNames(place, jobs);
-      await eraseEvents(place, jobs);
+      await eraseEvents.getOrInsert(place.queue, eventEraser(place, jobs))();
     }
     const levels = [...Map.groupBy(members, ({ height }) => height)].sort(([a], [b]) => a - b);
-    for (const [, level] of levels)
-      for (const [place, jobs] of byQueue(level))
-        for (const slice of pagesOf(jobs, SLICE_JOBS)) await this.#erase(place, slice.filter(isFree));
-    // The removals have emitted events too.
-    for (const [place, jobs] of queues) await eraseEvents(place, jobs);
+    for (const [place, jobs] of levels.flatMap(([, level]) => byQueue(level))) {
+      for (const slice of pagesOf(jobs, SLICE_JOBS)) {
+        await this.#erase(place, slice.filter(isFree));
+        await eraseEvents.get(place.queue)?.();
+      }
+    }
   }
 
   async #erase(place: QueuePlace, members: readonly Member[]): Promise<void> {

@@ -2,8 +2,6 @@
 
 import { textOf } from "../../protocol/bytes.ts";
 import { tagIndexKey } from "../../transition/store/keys.ts";
-import { isImplicitName } from "../admin/hidden-jobs.ts";
-import { laneNameSnapshot } from "../command/lane-names.ts";
 import { LISTED_STATES } from "../command/state-names.ts";
 import type { RowErasure } from "../history/history-erasure.ts";
 import { type PastJob, storedJobOf } from "../history/past-job.ts";
@@ -14,6 +12,7 @@ import { ImpliedMatches } from "../search/implied-matches.ts";
 import type { Selector } from "../search/job-selector.ts";
 import type { JobSummary } from "../search/job-summary.ts";
 import { type Match, MatchSelector } from "../search/plain-jobs.ts";
+import { hasJobInUserLane } from "../search/user-lanes.ts";
 import type { TenantFilter } from "./tenant.ts";
 
 const SCHEDULERS_PER_PAGE = 1000;
@@ -90,7 +89,7 @@ async function hasTags({ engine, keys }: QueueContext): Promise<boolean> {
   return (await engine.command(["EXISTS", tagIndexKey(keys.base)])) !== 0;
 }
 
-async function hasLanes({ engine, keys }: QueueContext): Promise<boolean> {
-  for await (const names of laneNameSnapshot(engine, keys)) if (!names.every(isImplicitName)) return true;
-  return false;
+/** A lane without jobs says nothing, because a pause across queues leaves one in each. */
+function hasLanes({ engine, queue }: QueueContext): Promise<boolean> {
+  return hasJobInUserLane({ engine, queue, takesLimited: false });
 }

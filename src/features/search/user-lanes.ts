@@ -39,7 +39,8 @@ export async function assertNoJobInUserLane(removal: Removal): Promise<void> {
   throw new EchoMQError("lane_conflict", message, { details: { option: "lanes" } });
 }
 
-async function hasJobInUserLane({ engine, queue, takesLimited }: Removal): Promise<boolean> {
+/** Whether any job waits in one of the user's lanes. */
+export async function hasJobInUserLane({ engine, queue, takesLimited }: Removal): Promise<boolean> {
   const keys = new QueueKeys(queue);
   // A singleton can share its tenant's lane with other jobs, so only a job tells who has chosen its lane.
   const isInUserLane = async (id: string): Promise<boolean> => {

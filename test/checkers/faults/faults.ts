@@ -228,6 +228,13 @@ export const FAULTS = {
     ],
   ],
   "a removal takes a job that owes an undo": [["transition/job/remove.ts", "mode === KEEP_UNDOS &&", "false &&"]],
+  // Erasing a tenant.
+  "an erasure leaves the children": [["features/across/erasure-pass.ts", "await this.#visit(children.flat());", ""]],
+  "an erasure leaves the names": [["features/across/removal-batch.ts", "await eraseNames(place, jobs);", ""]],
+  "an erasure takes a refund job": [["features/across/erasure-pass.ts", "job.isOwed === true ||", ""]],
+  "an erasure takes every scheduler": [
+    ["features/across/tenant-search.ts", 'if (await this.#implied.test(storedJobOf(record, "template")))', ""],
+  ],
 } as const satisfies Record<string, readonly Edit[]>;
 
 export type Fault = keyof typeof FAULTS;

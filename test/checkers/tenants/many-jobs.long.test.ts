@@ -39,7 +39,7 @@ await release();`;
 it.for([{ tag: "t:acme" }, { lane: "acme" }])(
   "an operator erases %j in a small heap, with few calls",
   { timeout: 3_600_000 },
-  async (tenant, { annotate }) => {
+  async (tenant) => {
     const { server, closing } = await openServerWorld(onTestFinished);
     for (const rule of rulesWith(["Stored events"])) await server.command(...rule);
     const queue = closing(new Queue("mail", { connection: server.url, logger: SILENT }));
@@ -56,7 +56,7 @@ it.for([{ tag: "t:acme" }, { lane: "acme" }])(
     const url = server.url.replace("//", `//operator:${PASSWORD}@`);
     const args = [`--max-old-space-size=${HEAP_MB}`, "--input-type=module", "-e", ERASER, url, JSON.stringify(tenant)];
     const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: root });
-    await annotate(stdout);
+    process.stdout.write(stdout);
 
     const { jobs, calls } = JSON.parse(stdout) as { jobs: number; calls: number };
     expect([jobs, await queue.count(), await server.command("XLEN", "emq:{mail}:stream:events")]).toEqual([JOBS, 1, 1]);

@@ -77,7 +77,7 @@ class Player {
   #killedCalls = 0;
 
   constructor(program: Program, stage: Stage, site: Site) {
-    const { api, prefix, engine } = stage;
+    const { api, prefix } = stage;
     this.#stage = stage;
     this.#site = site;
     this.#program = program;

@@ -239,6 +239,7 @@ it.each([
   await queue.add("mail", ACME, { delay: "1d" });
   await world.queue("shop").add("mail", ACME, { delay: "1d" });
   await world.advance(10);
+  await across({ lane: "initech" }).pause();
   const error = await notErased(across(tenant).erase({ force: true }));
   expect(error).toMatchObject({
     jobs: 1,
