@@ -1,7 +1,7 @@
 /** Plays an application twice: with an operator who erases one tenant, and without, to compare the other tenants. */
 
 import type * as Api from "../../../src/index.ts";
-import { HALT_MS } from "../../../src/protocol/shared-values.ts";
+import { HALTS_KEY_MS } from "../../../src/protocol/shared-values.ts";
 import { SILENT } from "../../support/silent-logger.ts";
 import type { SimulatedProcess } from "../../support/simulated-process.ts";
 import { playOn, type Stage } from "../runner/stage.ts";
@@ -100,10 +100,10 @@ class Player {
       const { depth, isPaused } = await this.#queues[0]!.lane(ERASED).counts();
       isStillPaused = depth === 0 && isPaused === this.#isPaused;
       await this.#resume();
-      // The halt of a killed call expires by itself.
-      const isHalt = (line: string) => this.#killedCalls > 0 && line.includes("}:halts ");
+      // The halt of a killed call expires by itself, and so does the cooldown of a lane that it has stopped.
+      const isHalt = (line: string) => this.#killedCalls > 0 && /}:(?:halts|rest|gbackoff) /.test(line);
       remains.push(...(await this.#storage.dump()).filter((line) => line.includes(ERASED) && !isHalt(line)));
-      if (this.#killedCalls > 0) await this.#stage.sleep(HALT_MS);
+      if (this.#killedCalls > 0) await this.#stage.sleep(HALTS_KEY_MS);
     }
     await this.#settle();
     const dump = await this.#storage.dump();
