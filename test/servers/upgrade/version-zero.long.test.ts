@@ -5,8 +5,9 @@
  * starts there, on virtual time, and moves to this checkout by an export. The effects are those of both releases.
  */
 
-import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import type { Context, Duration, Handler, Step } from "../../../src/index.ts";
+import { beforeAll, describe, expect, it } from "vitest";
+import type { Duration, Step } from "../../../src/index.ts";
+import { type Act, openShop, type Part, type Shop } from "./moving-order.ts";
 import { BUILD_MS_MAX, type Build, currentBuild, releasedBuild } from "./release.ts";
 
 let old: Build;
@@ -15,50 +16,7 @@ beforeAll(async () => {
   old = await releasedBuild("0.12.0");
 }, BUILD_MS_MAX);
 
-/** Returns a function that has the effect `name`, unless its provider is down. */
-type Act = (name: string) => () => void;
-type Part = (context: Context, act: Act) => unknown;
-type Shop = Awaited<ReturnType<typeof openShop>>;
 type Action = (shop: Shop) => unknown;
-
-/** The order `o` in one release. With `from`, it continues that shop's order. */
-async function openShop(build: Build, from?: { effects: string[]; now: number; chunks: Uint8Array[] }) {
-  const world = build.testing.createTestWorld(from === undefined ? {} : { now: from.now, seed: 7 });
-  onTestFinished(() => world.close());
-  const { connection } = world;
-  const queue = world.queue("orders");
-  if (from === undefined) await queue.add("order", {}, { jobId: "o" });
-  else await build.api.importQueues(() => from.chunks, { connection });
-  const effects = from?.effects ?? [];
-  const down = new Set<string>();
-  const act: Act = (name) => () => {
-    if (down.has(name)) throw new Error(`${name} is down`);
-    effects.push(name);
-  };
-  const pass = (time: Duration) => world.clock.advance(time);
-  let worker: { close(): Promise<unknown> } | undefined;
-  const stop = () => Promise.all([worker?.close(), pass("1m")]);
-  return {
-    queue,
-    effects,
-    down,
-    pass,
-    stop,
-    job: async () => (await queue.getJob("o"))!,
-    async deploy(code: Part) {
-      await stop();
-      const order: Handler = (_job, context) => code(context, act);
-      worker = world.worker("orders", { order, pack: act("pack") }, { removeOnComplete: false });
-      await pass("1m");
-    },
-    async exported() {
-      await stop();
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of build.api.exportQueues({ connection, queues: ["orders"] })) chunks.push(chunk);
-      return { effects, now: world.clock.now(), chunks };
-    },
-  };
-}
 
 const SLOW = { backoff: "1h" } as const;
 const nothing: Part = () => {};
