@@ -475,7 +475,7 @@ export function hasFailedByHand(facts: Facts, job: Job): boolean {
     ({ gots, place }) =>
       place.races.length === 0 && gots.some((got) => got.run === last && errorIn(got) === "cancelled"),
   );
-  const isCutShort = errorIn(last?.end) === "blip" && !hasHeard;
+  const isCutShort = errorIn(last?.end) === (hasHeard ? "own" : "blip");
   return (
     sighting.deathReason === "cancelled" &&
     (isCutShort || steps.some(({ gots }) => (errorIn(gots.at(-1)) ?? "cancelled") !== "cancelled"))

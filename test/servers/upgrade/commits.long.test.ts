@@ -46,7 +46,13 @@ it.each<[string, Part, boolean, string[], string]>([
   ["a payout", payout, false, ["charge", "bank"], "completed"],
   ["a cancelled payout that has started", payout, true, ["charge", "bank"], "dead"],
   ["a cancelled payout in a child", calledPayout, true, ["charge", "pack"], "dead"],
-  ["a rollback that has passed a hidden charge", rolledBack, false, ["charge-a", "charge-b", "ship", "bank"], "completed"],
+  [
+    "a rollback that has passed a hidden charge",
+    rolledBack,
+    false,
+    ["charge-a", "charge-b", "ship", "bank"],
+    "completed",
+  ],
   ["an unawaited step", unawaited, false, ["charge", "bank"], "completed"],
 ])("%s finishes", async (_, code, isCancelled, effects, state) => {
   const before = await openShop(old);

@@ -125,6 +125,18 @@ export const cancellationsLast: Rule = function* (facts) {
   }
 };
 
+/** An ordinary error that ends a handler after its cancellation fails the clean-up. */
+export const errorsAfterCancelAreReported: Rule = function* (facts) {
+  for (const job of facts.jobs.values()) {
+    const { deathReason, cleanUp, lastError = "" } = job.sighting;
+    const runs = facts.recent(job.runs);
+    if (deathReason !== "cancelled" || runs.length === 0 || wasKilled(facts, job)) continue;
+    const threwLate = (run: Run) => errorIn(run.end) === "own" && run.end!.n > heardAt(job, run);
+    if (threwLate(runs.at(-1)!) && facts.program.versioning?.rejects !== true && cleanUp !== "failed")
+      yield `${nameOf(job)} threw after its cancellation, but reports ${cleanUp}: ${lastError}`;
+  }
+};
+
 /** A step that a cancellation refuses fails the clean-up. `cleanUpIsReported` checks that no other step is reported. */
 export const refusedStepsAreReported: Rule = function* (facts) {
   for (const job of facts.jobs.values()) {

@@ -1,7 +1,8 @@
 /** A cancellation starts no commit that opens a shield, and gives up none that has started and has no undo. */
 
 import { describe, expect, it } from "vitest";
-import { type Step, UnrecoverableError } from "../../../../../src/index.ts";
+import { defineQueue, type Step, UnrecoverableError } from "../../../../../src/index.ts";
+import { checkFaults } from "../../../../../src/integrations/testing/index.ts";
 import { blockingShop, type Code as ShopCode } from "../blocking/blocking-shop.ts";
 import { type Code, startOrder, type Tools } from "./order-fixture.ts";
 
@@ -159,20 +160,57 @@ describe("a shielded commit that has started", () => {
     });
   });
 
+  it("waits for an operator as a job that uses up the attempts of its definition", async () => {
+    const bank = defineQueue("bank", { jobs: { pay: {} }, defaultJobOptions: { attempts: 3, backoff: "1m" } });
+    const { world, place, queue, clock, read, after, down, done } = blockingShop(async (step, { charge }) => {
+      await charge();
+      await step.shield((own) => own.call("pay", bank.job("pay", {}), { commit }));
+    });
+    const pay = () => (down.has("ship") ? Promise.reject(new Error("Down")) : void done.push("pay"));
+    world.worker(bank, bank.handlers({ pay }));
+    const id = await place();
+    await queue.cancel(id);
+    await clock.advance("20m");
+    expect((await read(id)).blocked?.stopped).toBe("expired");
+    down.clear();
+    await after(queue.retry(id));
+    expect({ done, cleanUp: (await read(id)).cleanUp }).toEqual({ done: ["charge", "pay"], cleanUp: "done" });
+  });
+
   it.each(KINDS)("is given up as %s that has an undo", async (_, ship) => {
     expect((await cancelledInOutage(ship, true)).done).toEqual(["charge", "recall", "refund"]);
   });
 
   it.each(KINDS)("waits for an operator after a day as %s", { tags: "slow" }, async (_, ship) => {
-    const { id, queue, skip, down, done, after } = await cancelledInOutage(ship, false);
+    const { id, queue, skip, down, done, clock } = await cancelledInOutage(ship, false);
     await skip(23);
     await skip(1);
     down.clear();
     await skip(1);
     expect(done).toEqual(["charge"]);
-    await after(queue.retry(id));
+    await queue.retry(id);
+    await clock.advance("1m");
     expect(done).toEqual(["charge", "ship"]);
   });
+});
+
+it("checkFaults accepts a payout that a cancellation skips", { tags: "slow" }, async () => {
+  const bank = defineQueue("bank", { workflows: { payroll: {} } });
+  const checking = checkFaults(
+    async (world, { service }) => {
+      const paid = new Set<string>();
+      const wire = service("wire", { pay: async (name: string) => void paid.add(name) });
+      const payroll = async (_: unknown, { step }: { step: Step }) => {
+        for (const name of ["ada", "bob"]) await step.shield((own) => own.run(name, () => wire.pay(name), { commit }));
+      };
+      world.worker(bank, bank.handlers({ payroll }));
+      await world.queue(bank).add("payroll", {});
+      await world.drain();
+      expect(paid).toContain("ada");
+    },
+    { only: "cancel" },
+  );
+  await expect(checking).resolves.toBeDefined();
 });
 
 it.each<[string, string, object]>([
