@@ -197,20 +197,21 @@ describe("a shielded commit that has started", () => {
 it("checkFaults accepts a payout that a cancellation skips", { tags: "slow" }, async () => {
   const bank = defineQueue("bank", { workflows: { payroll: {} } });
   const checking = checkFaults(
-    async (world, { service }) => {
+    async (world, { service, atEnd }) => {
       const paid = new Set<string>();
       const wire = service("wire", { pay: async (name: string) => void paid.add(name) });
       const payroll = async (_: unknown, { step }: { step: Step }) => {
         for (const name of ["ada", "bob"]) await step.shield((own) => own.run(name, () => wire.pay(name), { commit }));
       };
       world.worker(bank, bank.handlers({ payroll }));
+      atEnd(() => expect([...paid]).not.toEqual(["bob"]));
       await world.queue(bank).add("payroll", {});
       await world.drain();
-      expect(paid).toContain("ada");
+      expect(paid.size).toBe(2);
     },
-    { only: "cancel" },
+    { only: "cancel at payroll/ada" },
   );
-  await expect(checking).resolves.toBeDefined();
+  await expect(checking).resolves.toBeUndefined();
 });
 
 it.each<[string, string, object]>([
