@@ -92,8 +92,14 @@ it("a search, clean and a lane's drain reach the pending jobs on their way to th
 
 it("a job keeps the lane that its producer chose, and one with a lane is found by its implied tag", async () => {
   const { queue, add } = setup();
-  await add("acme", { lane: "chosen" });
+  await add("acme", { lane: "chosen", delay: "1h" });
   expect([await queue.cancelJobs({ lane: "acme" }), await queue.cancelJobs({ tag: "t:acme" })]).toEqual([0, 1]);
+});
+
+it("a job that was added with tags has only those", async () => {
+  const { queue, add } = setup();
+  await add("acme", { tags: ["own"], delay: "1h" });
+  expect([await queue.promoteJobs({ tag: "t:acme" }), await queue.promoteJobs({ tag: "own" })]).toEqual([0, 1]);
 });
 
 it("the rules get the output of the schema", async () => {

@@ -136,6 +136,14 @@ describe("a refund", () => {
     expect(await bank.clean({ state: end })).toBe(1);
   });
 
+  it("is given up with its children when it is cancelled by ID", async () => {
+    const { world, queue, bank, settled } = await cancelledOrder(SOURCES["step.call in an owed job"]!);
+    world.worker("bank", (_, { step }) => step.sleep("slow", "1h"));
+    await world.advance(10);
+    await settled(queue.cancel((await queue.searchJobs({ name: "calls" })).jobs[0]!.id));
+    expect(await bank.clean({ state: "dead" })).toBe(1);
+  });
+
   it("stays in a limiter's line", async () => {
     const { world, bank, names } = await refunded();
     await using limiter = new Limiter("bank", { connection: world.connection, rate: { max: 1, duration: "1h" } });
