@@ -35,7 +35,7 @@ interface Setting {
 
 /** Places an order that is charged, runs `code`, and sends a mail. `ship` is down for its first minute. */
 async function placeOrder(code: Code, setting: Setting = {}) {
-  const { hasUndo = true, ifExhausted, thrown, hangs, removeOnFail } = setting;
+  const { hasUndo = true, ifExhausted, hangs, removeOnFail } = setting;
   const { down, done, tries, work } = providers();
   const world = openWorld({ checkedQueue: "orders" });
   const retention = { ...(removeOnFail && { removeOnFail }) };
@@ -46,9 +46,13 @@ async function placeOrder(code: Code, setting: Setting = {}) {
     defaultJobOptions: retention,
   });
   const orders = defineQueue("orders", { workflows: { order: { ...(ifExhausted && { ifExhausted }) } } });
-  const label = (opts?: JobOptions) => printing.job("label", {}, opts as never) as FlowJob;
+  const label = (opts?: JobOptions) => printing.job("label", {}, opts) as FlowJob;
   const options = { removeOnComplete: false, heartbeatInterval: "1m", concurrency: 5 } as const;
-  const print = () => (thrown !== undefined && down.has("ship") ? Promise.reject(thrown as Error) : work("ship")());
+  function print(): void {
+    const { thrown } = setting;
+    if ("thrown" in setting && down.has("ship")) throw thrown as Error;
+    work("ship")();
+  }
   const hang = (_: unknown, { signal }: Pick<Context, "signal">) =>
     once(signal, "abort").then(() => signal.throwIfAborted());
   world.worker(printing, printing.handlers({ label: hangs ? hang : print }), { heartbeatInterval: "1m" });
