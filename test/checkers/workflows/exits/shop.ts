@@ -44,7 +44,9 @@ export function createShop(api: typeof Api, { name, path, program }: { name: str
       await step.run("charge", ({ key }) => call("charge", key), { undo: ({ stepKey }) => call("refund", stepKey) });
       const parcel = await (program.ship === "run"
         ? ship(step, true)
-        : step.call("ship", definition.job(program.ship, {}), { undo: ({ result }) => call("void", String(result)) }));
+        : step.call("ship", definition.job(program.ship, {}, { attempts: 1 }), {
+            undo: ({ result }) => call("void", String(result)),
+          }));
       await step.run("receipt", () => call("receipt", String(parcel)));
     },
     workflow: (_job, { step }) => ship(step, false),
