@@ -65,4 +65,33 @@ export const timeLimitScenarios: readonly ScenarioDraft[] = [
       same([await world.childHash(id, "children"), await world.childHash(id, "unsuccessful")], [{}, {}], "the parent");
     },
   },
+  {
+    name: "fedit_relist",
+    contract: "The parent's current run can rewrite or delete a child's stamped entry, and the count follows.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const { id, attempts } = await t.active();
+      const child = t.id();
+      const entry = "fp\0\0\0a\x001   digest";
+      const relist = async (next: string, outcome: string, token = attempts) => [
+        Number(await world.edit(["relist", id, child, String(token), next, outcome, "boom"])),
+        await world.open(id),
+        await world.childHash(id, "unsuccessful"),
+      ];
+      await world.flows.expect(t.queue, id, [{ id: child, queue: "", policy: "fp", key: "a\x001   digest" }], attempts);
+      same(await world.childHash(id, "children"), { [child]: entry }, "the stamped entry");
+      same(await relist("", "", attempts + 1), [0, "1", {}], "the effect of a stale token");
+      for (const repeat of ["", " again"])
+        same(await relist(entry, "ignored"), [1, "0", { [child]: "boom" }], `the effect of ignoring it${repeat}`);
+      same(await relist(entry, "open"), [1, "1", {}], "the effect of reopening it");
+      await world.edit(["fail", id, child, "fp", "no"]);
+      await relist(entry, "");
+      same(await world.childHash(id, "failed"), { [child]: "no" }, "the failures under the same policy");
+      await relist("id\0", "");
+      same(await world.childHash(id, "failed"), {}, "the failures under another policy");
+      for (const repeat of ["", " again"])
+        same(await relist("", ""), [1, "0", {}], `the effect of deleting it${repeat}`);
+      same(await world.childHash(id, "children"), {}, "the children");
+    },
+  },
 ];

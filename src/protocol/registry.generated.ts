@@ -291,6 +291,7 @@ export const RECORD_FIELDS = [
   "history_next",
   "log_next",
   "retried_after",
+  "rerun_after",
   "finished_at",
   "held",
   "due",

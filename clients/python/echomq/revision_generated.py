@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"5658f96af6530547"
+REVISION = b"4ef7ee833cb821cc"

@@ -10,6 +10,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { type JobPlace, keyOf, readEach } from "../../command/job-place.ts";
 import { batchesByQueue, editFlow } from "../../flow/commands/flow-steps.ts";
 import { readUncompletedChildren } from "../../flow/read/child-pages.ts";
+import { NO_STAMP } from "../../flow/read/child-stamp.ts";
 import { placeOf } from "../../flow/read/flow-children.ts";
 import { applyRetry } from "../../steps/editing.ts";
 import {
@@ -21,6 +22,7 @@ import {
   type StepEntry,
   type StepJournal,
 } from "../../steps/reading.ts";
+import { startsRerun } from "./rerun-marks.ts";
 import { isRequired } from "./retry-plan.ts";
 
 /**
@@ -41,11 +43,15 @@ export async function readGivenUpChildren(
   const isHeld = journal.fields.has(FIELD.retry) || journal.fields.has(FIELD.failing);
   const mayUndo = state !== "completed" && !isHeld && hasUndos(journal);
   const fatal = mayUndo ? (await readOwnChildren(engine, job, "open", "failed")).filter(isRequired) : [];
+  // A rerun decides itself which of its children run again, and with which data.
+  const undecided = startsRerun(journal) ? await readOwnChildren(engine, job, "open", "failed") : [];
+  const rerun = journal.fields.has(FIELD.rerunToken) ? await readOwnChildren(engine, job, "open", "ignored") : [];
+  const marked = rerun.filter(({ stamp = NO_STAMP }) => stamp.fate !== "");
   const calls = abandonedCalls(journal, state === "completed");
   // After a retry that redoes its steps, it retries the children of `context.children` itself when it reaches them.
   const isRedoing = journal.fields.has(FIELD.baseEpoch) && state !== "awaiting_children";
   const own = isRedoing ? await readOwnChildren(engine, job, "open") : [];
-  return { unwanted: [...calls, ...own.map(placeOf)], failed, fatal: fatal.map(placeOf) };
+  return { unwanted: [...calls, ...[...own, ...undecided, ...marked].map(placeOf)], failed, fatal: fatal.map(placeOf) };
 }
 
 /** Those of its calls. It applies a pending retry to `journal`. */

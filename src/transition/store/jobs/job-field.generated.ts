@@ -50,6 +50,7 @@ export type JobField =
   | "history_next"
   | "log_next"
   | "retried_after"
+  | "rerun_after"
   | "finished_at"
   | "held"
   | "due"

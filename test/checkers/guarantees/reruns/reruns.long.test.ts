@@ -3,13 +3,24 @@
 import { expect, it } from "vitest";
 import { currentBuild } from "../../../servers/upgrade/release.ts";
 import { plantedBuild } from "../../faults/plant.ts";
-import { randomSeeds } from "../../runner/seeds.ts";
+import { fixedSeeds, randomSeeds } from "../../runner/seeds.ts";
+import { serverTarget } from "../../runner/server-target.ts";
 import { memoryTarget } from "../../runner/target.ts";
 import { checkSeeds } from "./checker.ts";
+import { checkReplacements } from "./replacements.ts";
 
 it("on the embedded engine", async () => {
   const kinds = await checkSeeds(randomSeeds(150), memoryTarget(currentBuild()));
   expect(kinds).toEqual(expect.arrayContaining(["repeats_completed", "deletes_child"]));
+});
+
+it("a rerun replaces the changed children of children.run, through crashes", async () => {
+  const seen = await checkReplacements(randomSeeds(150), memoryTarget(currentBuild()));
+  expect(seen).toEqual(expect.arrayContaining(["crash", "refund", "blocked", "completed"]));
+});
+
+it("a rerun replaces them with Lua scripts", async () => {
+  expect(await checkReplacements(fixedSeeds(4), await serverTarget("lua"))).toContain("completed");
 });
 
 it("the checker finds a missing warning", async () => {

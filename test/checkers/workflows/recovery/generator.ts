@@ -53,6 +53,8 @@ export interface Program {
   readonly repeatsCleanUps: boolean;
   /** The operator retries the jobs of this name first, as with a queue of their own. */
   readonly retriesFirst: "order" | "charge" | "ship" | undefined;
+  /** Refunded orders are started over with `retryJobs`, and otherwise with `retry`. */
+  readonly rerunsInBulk: boolean;
   readonly latencyMs: number;
 }
 
@@ -98,6 +100,7 @@ export function generateProgram(seed: number, isVirtual: boolean): Program {
     repeatsCleanUps: chance(0.7),
     latencyMs: oneOf(0, 0, 3),
     retriesFirst: chance() ? undefined : oneOf("order", "order", "charge", "ship"),
+    rerunsInBulk: chance(),
   };
 }
 

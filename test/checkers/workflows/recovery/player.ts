@@ -124,6 +124,7 @@ class Player {
     const options = { messages };
     let retried = name === undefined ? 0 : await queue.retryJobs({ name }, options);
     retried += await queue.retryJobs({}, { ...options, onSkip: (skip) => skipped.push(skip) });
+    await this.#retryShipmentsAlone(skipped);
     const left: Api.RetrySkip[] = [];
     for (const skip of skipped) {
       const outcome = skip.reason === "rejected" ? await this.#startOver(skip.id) : skip.reason;
@@ -146,12 +147,27 @@ class Player {
     return { retried, left };
   }
 
+  /** A careless operator retries the parcels that were skipped because of their orders. */
+  async #retryShipmentsAlone(skipped: readonly Api.RetrySkip[]): Promise<void> {
+    for (const { id } of skipped.filter(({ cause }) => cause !== undefined)) {
+      if ((await this.#queue.getJob(id))?.name !== "ship") continue;
+      const outcome = await this.#queue.retry(id).catch((error: Api.EchoMQError) => String(error.details["reason"]));
+      this.#ledger.record("", "note", `shipment alone ${outcome}`);
+    }
+  }
+
   /** Bulk retries skip a refunded order, so the operator runs it again from its charge, unless it is unwanted. */
   async #startOver(id: string): Promise<string> {
     const job = await this.#queue.getJob(id);
     if (job?.name !== "order") return "rejected";
     if (this.#ledger.has((job.data as Order).id, "cancelled")) return "cancelled";
     const options = { fromStep: "charge", messages: this.#program.messages };
+    if (this.#program.rerunsInBulk) {
+      let outcome = "ok";
+      const count = await this.#queue.retryJobs({ id }, { ...options, onSkip: ({ reason }) => (outcome = reason) });
+      this.#ledger.record("", "note", `rerun in bulk ${outcome}`);
+      return count === 0 && outcome === "ok" ? "not_dead" : outcome;
+    }
     return await this.#queue.retry(id, options).catch((error: Api.EchoMQError) => {
       if (error.code !== "would_lose_work") throw error;
       return error.code;

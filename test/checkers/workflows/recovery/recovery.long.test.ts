@@ -22,6 +22,8 @@ const SITUATIONS = [
   "duplicate",
   "crash",
   "clean-up ok",
+  "rerun in bulk ok",
+  "shipment alone parent_undone",
   "while dead",
   "while scheduled",
   "status open",

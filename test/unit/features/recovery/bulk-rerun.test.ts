@@ -58,7 +58,7 @@ it("reruns a parent that has nothing to undo from the step, and its dead child o
     await children.run({ ship: SHIP });
   });
   expect(await rerun()).toEqual({ count: 1, skips: [] });
-  expect(done.toSorted()).toEqual(["charge", "charge", "ship"]);
+  expect(done).toEqual(["charge", "charge", "ship"]);
 });
 
 it("skips a workflow without the step, and leaves no mark for a later retry", async () => {
