@@ -27,9 +27,8 @@ export const changeTenant = endpoint(
   { ...HOME, lane: TEXT, change: v.picklist(["pause", "resume"]) },
   async (services, { lane, change }) => {
     const queues = await shownQueues(services);
-    await tenantIn(services, { lane }, queues)
-      [change]()
-      .catch(after(`The lane may have been ${change}d in some queues`));
+    const jobs = tenantIn(services, { lane }, queues);
+    await jobs[change]().catch(after(`The lane may have been ${change}d in some queues`));
     const warnings = change === "resume" ? await readEach(queues, queuePauseWarnings) : [];
     const done = `The lane was ${change}d in ${counted(queues.length, "queue")}.`;
     return { done, ...warned(warnings.flat().slice(0, WARNINGS_MAX)) };
