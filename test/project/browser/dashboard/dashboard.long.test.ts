@@ -116,7 +116,8 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       await own(new Queue("billing", { connection })).add("invoice", {}, { tags: [HOSTILE], delay: "1h" });
       await open("job", { id });
       await page.getByRole("link", { name: HOSTILE, exact: true }).click();
-      await see(`Tag ${HOSTILE} in all queues`);
+      await see("Open jobs");
+      expect(await page.getByLabel("Tag", { exact: true }).inputValue()).toBe(HOSTILE);
       await page.getByRole("row", { name: /invoice/ }).waitFor();
       expect(await page.locator("body img, body script").count()).toBe(0);
     });

@@ -107,6 +107,19 @@ describe.skipIf(whyNoChromium())(withReason("a tenant in the dashboard", whyNoCh
     await stage("tenant-forced", "Removed by force: 1 job", order);
   });
 
+  it("warns of a refund in the dialogs of its queue and of its own page", async () => {
+    const { world, orders, order, home, page, see, press } = await setup("acme");
+    await orders.cancel(order);
+    await world.drain();
+    await page.goto(`${home}/#/jobs?queue=mail&state=scheduled&lane=acme`);
+    await page.getByRole("button", { name: /^Cancel all/ }).click();
+    await see("This spares 1 job that an undo or a shield has added.");
+    await press("Close");
+    await page.getByRole("link", { name: /^refund/ }).click();
+    await press("Remove");
+    await see("you may be giving up a refund");
+  });
+
   it("shows a read-only viewer no action, and no field for a hidden tag", async () => {
     const { home, page, see } = await setup("acme", { readOnly: true, redact: true });
     await page.goto(`${home}/#/tenant?lane=acme`);

@@ -4,7 +4,7 @@
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-return */
 
 import { describe, expect, it } from "vitest";
-import { Archiver, EchoMQError } from "../../../../src/index.ts";
+import { Archiver, EchoMQError, UnrecoverableError } from "../../../../src/index.ts";
 import type { DashboardAction, DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
@@ -92,6 +92,16 @@ describe("a list", () => {
     await orders.cancel(order);
     await world.drain();
     expect(await namesOf("stuck")).toContain("orders order");
+  });
+
+  it("has a dead refund among the stuck jobs", async () => {
+    const { world, workers, orders, order, namesOf } = await setup();
+    await orders.cancel(order);
+    await world.drain();
+    await workers[1]!.close();
+    world.worker("mail", () => Promise.reject(new UnrecoverableError("Card closed")));
+    await world.advance("61m");
+    expect(await namesOf("stuck")).toEqual(["mail bounce", "mail refund", "orders blocked"]);
   });
 
   it("shows only memory if the dashboard leaves history out, and needs no database for the open jobs", async () => {
@@ -201,6 +211,21 @@ describe("the dashboard's rules", () => {
     const rows = [...(await rowsOf("open")), ...(await rowsOf("finished"))];
     expect(rows).toHaveLength(6);
     expect(JSON.stringify(rows)).not.toMatch(/ada@|org:/);
+  });
+
+  it("count a child that force gives up in a hidden queue, and do not name it", async () => {
+    const world = openWorld();
+    world.worker("shown", (_, { step }) => step.call("child", { queueName: "hidden", name: "child", data: {} }));
+    world.worker("hidden", async (_, { step }) => {
+      await step.run("charge", () => {}, { undo: () => Promise.reject(new UnrecoverableError("Card closed")) });
+      await step.wait("approve");
+    });
+    await world.queue("shown").add("parent", {}, ACME);
+    await world.drain();
+    const { post } = pageOf(world, undefined, { queues: ["shown"] });
+    const reply = await post("eraseTenant", { ...ACME, force: true });
+    expect(reply.forcedCount).toBeGreaterThan(reply.givenUp.length + reply.notRun.length);
+    expect(JSON.stringify(reply)).not.toContain("hidden");
   });
 
   it("keep reads and actions to the queues that are shown", async () => {
