@@ -93,7 +93,7 @@ export function workersOf(setting: Setting, { record, owes, sleep }: Surrounding
         await step.wait("ship");
       }
       const result = await step.run("pack", () => perform(job, context));
-      await step.shield((step) => step.run("ship", () => record("shipped", work), { commit: true }));
+      await step.run("ship", () => record("shipped", work), { commit: true });
       isShipped = true;
       return result;
     } finally {

@@ -30,11 +30,15 @@ const RULES = {
   },
 
   /** Otherwise the operator's `force` could hide an erasure that does not end by itself. */
-  *reasonsAreTrue({ adds, isPaused }: Program, { calls }: History) {
+  *reasonsAreTrue({ adds, isPaused, workerKills }: Program, { calls }: History) {
     const own = adds.filter(({ tenant, name }) => tenant === ERASED && name === "order");
+    // A commit that a crash has interrupted fails the clean-up too.
+    const mayFail = own.some(
+      ({ refund, end }) => refund === "broken" || (end === "completes" && workerKills.length > 0),
+    );
     for (const { reason } of calls.flatMap(({ report }) => report.left ?? [])) {
       if (reason === "paused" && !(isPaused && own.length > 0)) yield "no order is in a paused lane";
-      if (reason === "undo_failed" && !own.some(({ refund }) => refund === "broken")) yield "no undo has failed";
+      if (reason === "undo_failed" && !mayFail) yield "no undo has failed";
     }
   },
 
