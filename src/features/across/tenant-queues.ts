@@ -7,9 +7,12 @@ import { historyOf } from "../history/history.ts";
 import { type QueueSource, queueNameOf, type UntypedQueue } from "../job/definition.ts";
 import { QueueCore } from "../queue/queue.ts";
 
-/** Returns the names of the store's queues in order, including those of which only history is left. */
-export async function everyQueue(engine: Engine): Promise<string[]> {
-  const history = historyOf(engine);
+/**
+ * Returns the names of the store's queues in order. `withPast` adds those of which only history is left. A pause or a
+ * cancellation does without, so that it works while the database is down.
+ */
+export async function everyQueue(engine: Engine, { withPast = true } = {}): Promise<string[]> {
+  const history = withPast ? historyOf(engine) : undefined;
   const past = history?.hasDatabase === true ? await history.tables.queues() : [];
   return [...new Set([...(await readQueueNames(engine)), ...past])].sort();
 }

@@ -36,7 +36,7 @@ export function filtersOf(tenant: Tenant): TenantFilter[] {
     checkValues(filter);
     checkFilter(filter);
   }
-  return filters as TenantFilter[];
+  return filters;
 }
 
 /** The lanes of which every job is the tenant's. */

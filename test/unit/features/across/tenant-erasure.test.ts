@@ -1,7 +1,7 @@
 /** What `erase` waits for, gives up and reports. `test/checkers/tenants` searches the whole store afterwards. */
 
 import { expect, it } from "vitest";
-import { defineQueue, FlowProducer, typed } from "../../../../src/index.ts";
+import { defineQueue, FlowProducer, typed, UnrecoverableError } from "../../../../src/index.ts";
 import { json, withEncryption } from "../../../../src/integrations/codec/index.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { warningsOf } from "../../../support/worlds/test-world.ts";
@@ -176,16 +176,42 @@ it("finds the children of a workflow that is deleted as it dies", async () => {
   expect(await keysWith("acme")).toEqual([]);
 });
 
-it("lets a job finish that another tenant's shield waits for", async () => {
+it.each([
+  ["lets a job finish that another tenant's clean-up waits for", true, "owed"],
+  ["removes a job that another tenant's running workflow waits for", false, undefined],
+])("%s, if it has no mark, as from 0.13.0", async (_, isCancelled, reason) => {
   const { world, shop, payments, queue, across } = tenantsFixture();
   const order = shop.handlers({
     mail() {},
     order: (_, { step }) => step.shield((shielded) => shielded.call("pay", payments.job("refund", ACME))),
   });
-  world.worker(shop, order);
-  await queue.add("order", GLOBEX);
+  world.worker(shop, order).on("failed", () => {});
+  const { id } = await queue.add("order", GLOBEX);
   await world.advance(10);
-  expect((await notErased(across(TAG).erase())).left).toMatchObject([{ queueName: "payments", reason: "owed" }]);
+  const [child] = (await world.queue(payments).searchJobs()).jobs;
+  await world.connection.command(["HDEL", `emq:{payments}:job:${child!.id}`, "opts"]);
+  if (isCancelled) await queue.cancel(id);
+  const erasing = across(TAG).erase();
+  if (reason === undefined) expect((await erasing).jobs).toBe(1);
+  else expect((await notErased(erasing)).left).toEqual([{ id: child!.id, queueName: "payments", reason }]);
+});
+
+it("keeps the finished child of a workflow whose clean-up has failed", async () => {
+  const { world, shop, payments, queue, across } = tenantsFixture();
+  const undo = () => Promise.reject(new UnrecoverableError("refused"));
+  const order = shop.handlers({
+    mail() {},
+    async order(_, { step }) {
+      await step.call("pay", payments.job("refund", ACME), { undo });
+      await step.wait("ship");
+    },
+  });
+  world.worker(shop, order).on("failed", () => {});
+  world.worker(payments, () => {}, { removeOnComplete: false });
+  await queue.add("order", ACME);
+  await world.advance(10);
+  expect(await notErased(across(TAG).erase())).toMatchObject({ jobs: 0, leftCount: 1 });
+  expect((await across(TAG).erase({ force: true })).jobs).toBe(2);
 });
 
 it("in a step, spares the caller and its parent, and is retried until the undos have run", async () => {

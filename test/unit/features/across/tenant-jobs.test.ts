@@ -1,7 +1,10 @@
 /** Listing, pausing and cancelling a tenant's jobs in every queue. */
 
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
 import { defineQueue, FlowProducer, type Tenant, type TenantJobFilter } from "../../../../src/index.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 import { ACME, GLOBEX, OWNED, tenantsFixture } from "./tenants-fixture.ts";
 
 it.each([
@@ -80,6 +83,17 @@ it("resumes a lane that was paused in a queue which has never had a job", async 
   await across({ lane: "acme" }, { queues: ["shop"] }).pause();
   await across({ lane: "acme" }).resume();
   expect((await queue.lane("acme").counts()).isPaused).toBe(false);
+});
+
+it("pauses and cancels while the history database is unreadable, which stops an erasure", async () => {
+  const { queue, across } = tenantsFixture();
+  await queue.add("mail", ACME);
+  const path = join(tempFolder(), "history.db");
+  writeFileSync(path, "no database".repeat(100));
+  const tenant = across({ lane: "acme" }, { history: `sqlite:${path}` });
+  await tenant.pause();
+  expect(await tenant.cancel()).toBe(1);
+  await expect(tenant.erase()).rejects.toMatchObject({ code: "history_unavailable" });
 });
 
 it("cancels in every queue, and a repeat spares the refunds", async () => {
