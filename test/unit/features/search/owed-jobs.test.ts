@@ -82,7 +82,7 @@ const ACTIONS: Record<string, (bank: Queue, options: BulkRemovalOptions, isDelay
   "drain with suspended": (bank, options) => bank.drain({ lanes: true, scheduled: true, suspended: true, ...options }),
 };
 
-describe.each([{}, { delay: "1h" }])("between other jobs with %o", (opts) => {
+describe.each([{}, { delay: "1h" }] as const)("between other jobs with %o", (opts) => {
   const actions: typeof ACTIONS = { ...ACTIONS };
   if (!("delay" in opts)) actions["a lane's drain"] = (bank, options) => bank.lane("acme").drain(options);
 
