@@ -184,7 +184,7 @@ export const { checkSeeds: checkReplacements } = runnerOf({
   generate,
   play: (program, target) => playOn(target, program, (stage) => run(program, stage)),
   judge: (program, ledger) => applyRules({ blocksOnlyForWorkThatStands, itemsAreReplacedOnce }, program, ledger),
-  situations: (_, { effects, outcome = "", hasCrashed }) => [
+  situations: (_: Program, { effects, outcome = "", hasCrashed }: Ledger) => [
     outcome,
     ...effects.map(({ what }) => what),
     ...(hasCrashed ? ["crash"] : []),

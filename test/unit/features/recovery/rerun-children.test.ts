@@ -39,7 +39,7 @@ async function shop(plan: (price: number) => Record<string, FlowJob>, { refundMs
         work("refund", price)();
       },
     });
-  const handlers: Record<string, Handler<Item>> = {
+  const handlers: Record<string, (job: { data: Item }, context: Context) => unknown> = {
     async order(_, { step, children }) {
       await step.run("reserve", () => {}, { undo: work("release", 0) });
       const price = await step.run("quote", () => state.price);
@@ -63,8 +63,8 @@ async function shop(plan: (price: number) => Record<string, FlowJob>, { refundMs
     },
   };
   const workflows = { order: { ifExhausted: "block" } } as const;
-  const handler: Handler<Item> = (job, context) => handlers[job.name]!(job, context);
-  world.worker("q", handler as Handler, { concurrency: 1, logger, workflows, removeOnComplete: true });
+  const handler: Handler = ({ name, data }, context) => handlers[name]!({ data: data as Item }, context);
+  world.worker("q", handler, { concurrency: 1, logger, workflows, removeOnComplete: true });
   const queue = world.queue("q", { logger });
   const { id } = await queue.add("order", {}, { removeOnComplete: false });
   await world.clock.advance("5m");
