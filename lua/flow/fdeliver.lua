@@ -37,7 +37,7 @@ function(a,b)if b==""then return""end return",\""..a.."\":"..s[21](#b>1024 and a
 f=function(a,b)return a and s[7](a,0,9007199254740991)and tonumber(a)or b end else if k<=10 then
 f=function(a,b,c)if not (
 function(a,b,c)local d=a.."g:"..c..":hold"if S("ZSCORE",d,b)~="0"then return false end S("ZREM",d,b,"!"..b)if#S("ZRANGEBYSCORE",d,0,0,"LIMIT",0,1)==0 then b=a.."g:"..c..":hold"S("ZREM",a.."gheld",c);s[22](b,S("ZRANGE",b,0,-1))end;s[23](a,c)return true end)(a,b,c)then return false end;s[14](a,b,c)return true end else
-f=function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
+f=function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest",a.."resumed")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or s[6]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[7](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end if S("EXISTS",c)==0 then S("LTRIM",c,0,62)S("LPUSH",c,"1")end end end end end end else if k<=16 then if k<=13 then if k<=12 then
 f=function(a,b)local c=S("ZRANGE",a.."schedule",0,0)if(#c>0 and c[1]or"")==b then s[20](a)end end else

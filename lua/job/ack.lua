@@ -45,7 +45,7 @@ function(a,b)b="\""..b.."\""if string.find(a,b,nil,true)==nil then return""end l
 function(a)if a=="true"then return 0 end if a=="false"then return 9007199254740991 end if s[2](a,0,9007199254740991)then return tonumber(a)end if s[3](a,"age")==""then return s[5](a,"count",9007199254740991,-1)end if s[5](a,"age",9007199254740991,0)<1 then return-1 end return s[5](a,"count",9007199254740991,9007199254740991)end,
 function(a,b,c,d)local e=s[3](a,b)if e==""then return d end return s[2](e,0,c)and tonumber(e)or-1 end,
 function(a,b)local c=redis.pcall("HGET",a,b)return type(c)=="string"and c or""end,
-function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
+function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest",a.."resumed")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or s[10]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end if S("EXISTS",c)==0 then S("LTRIM",c,0,62)S("LPUSH",c,"1")end end,
 function(a,b)if#b>400 then for c,d in ipairs(s[28](b))do S("ZREM",a,unpack(d))end elseif#b>0 then S("ZREM",a,unpack(b))end end,

@@ -17,7 +17,7 @@ function(a)if a=="job"or a=="state"or a=="owner"or a=="absent"or a=="waits"then 
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end,
 function(a,b)local c=(
 function(a,b)if string.sub(b,1,1)=="%"then local c=S("GET",a.."de:"..b)return c or""end return b~=""and s[4](b)and b or""end)(a,b)return{c,{(b==""or c~=""and S("HEXISTS",a.."job:"..c,"state")==1)and"ok"or"gone"}}end,
-function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
+function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest",a.."resumed")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or s[11]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end if S("EXISTS",c)==0 then S("LTRIM",c,0,62)S("LPUSH",c,"1")end end,
 function(a,b)local c=redis.pcall("HGET",a,b)return type(c)=="string"and c or""end,

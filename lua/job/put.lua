@@ -18,7 +18,7 @@ function(a,b)local c=b+12 return not(c>#a)and a[b+1]=="job"and a[b+2]==""and a[b
 function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end for b=1,11 do local c=string.byte(a,b+3)local d=string.byte("AzL8n0Y58m7",b)if c~=d then return c<d end end return true end,
 function(a,b)return a and s[2](a,0,9007199254740991)and tonumber(a)or b end,
 function(a,b,c,d,e,f)S("HSET",b,"state",(e[f+10]=="back"or e[f+10]=="front")and"pending"or e[f+10],"attempts","0","payload",e[f+5],"name",e[f+4],"opts",e[f+6],"alias",c,"dedup",d)S("SET",a.."de:"..c,e[f+2])if e[f+7]~="0"then S("HSET",b,"priority",e[f+7])end if e[f+9]~="0"then S("HSET",b,"delay",e[f+9])end end,
-function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
+function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest",a.."resumed")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or s[27]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end if S("EXISTS",c)==0 then S("LTRIM",c,0,62)S("LPUSH",c,"1")end end,
 function(a,b)local c=redis.pcall("HGET",a,b)return type(c)=="string"and c or""end,

@@ -33,7 +33,7 @@ function(a,b,c,d)local e=S("HMGET",a.."job:"..b,"attempts","lifo","awaited_by")l
 function(a,b,c)S("HDEL",a.."past:state",b)if c~=""then S("HSET",a.."past:state",b,c)end end)(b,"dismissed_at",S("ZRANGE",a,c-1,c-1,"WITHSCORES")[2]);s[24](a,l)end end end return 1 end,
 function(a,b,c)if not b or b==""then return""end a=a.."de:"..b return S("GET",a)==c and a or""end,
 function(a)if S("EXISTS",a.."listeners")==0 then return 0 else local b=S("GET",a.."listeners")if b then return s[6](b,1,9007199254740991)and tonumber(b)>(T or s[7]())and 2 or 1 else return 0 end end end,
-function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
+function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest",a.."resumed")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or s[7]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[6](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end if S("EXISTS",c)==0 then S("LTRIM",c,0,62)S("LPUSH",c,"1")end end,
 function(a,b)local c=redis.pcall("HGET",a,b)return type(c)=="string"and c or""end,

@@ -50,7 +50,7 @@ function(a,b,c)a=a.."tokens"local d=0 for e=1,#b do if c[e]>0 then S("ZADD",a,ma
 function(a,b,c)S("ZADD",a.."expiry",math.min((T or s[5]())+c,9007199254740991),b)end,
 function(a,b)local c=#b if c>0 and c<=400 then return S(a,unpack(b))end local d=0 if c>0 then for e,f in ipairs(s[63](b))do d=d+S(a,unpack(f))end end return d end,
 function(a)a=a.."wake"if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end,
-function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
+function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest",a.."resumed")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and s[74](a,"")>(T or s[5]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end if S("EXISTS",c)==0 then S("LTRIM",c,0,62)S("LPUSH",c,"1")end end,
 function(a)return redis.call("TYPE",a.."gindex:depths").ok=="zset"and redis.call("TYPE",a.."gindex:names").ok=="zset"end,
 function()local a=redis.pcall("GET","{emq}:version")return type(a)=="string"and string.sub(a,1,9)=="echomq:3."end,

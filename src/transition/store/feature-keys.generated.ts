@@ -16,6 +16,11 @@ export function hasRestKey(s: Server, base: Bytes): boolean {
   return s.call("ZCARD", queueKey(base, "rest")) > 0;
 }
 
+/** Whether `resumed` exists. Reading its length also type-checks it. */
+export function hasResumedKey(s: Server, base: Bytes): boolean {
+  return s.call("ZCARD", queueKey(base, "resumed")) > 0;
+}
+
 /** Whether `tokens` exists. Reading its length also type-checks it. */
 export function hasTokensKey(s: Server, base: Bytes): boolean {
   return s.call("ZCARD", queueKey(base, "tokens")) > 0;
@@ -49,6 +54,7 @@ export function countFeatureKeys(s: Server, base: Bytes): number {
     key4,
     key4,
     queueKey(base, "rest"),
+    queueKey(base, "resumed"),
     queueKey(base, "rate"),
     queueKey(base, "tokens"),
     queueKey(base, "halts"),

@@ -9,6 +9,7 @@ import {
   hasHaltsKey,
   hasPastStateKey,
   hasRestKey,
+  hasResumedKey,
   hasTokensKey,
   hasTtlKey,
 } from "../../store/feature-keys.generated.ts";
@@ -109,6 +110,11 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     features.restrictsClaims = true;
   }
   if (left >= 1 && hasRestKey(s, base)) {
+    left -= 1;
+    features.hasCooldowns = true;
+    features.restrictsClaims = true;
+  }
+  if (left >= 1 && hasResumedKey(s, base)) {
     left -= 1;
     features.hasCooldowns = true;
     features.restrictsClaims = true;

@@ -42,3 +42,36 @@ it.each<[string, string[], Code]>([
   await after(lane.resume());
   expect({ done, state: (await read(id)).state }).toEqual({ done: [...before, effect, "ship"], state: "dead" });
 });
+
+it("cancelled workflows end within their lane's concurrency limit", async () => {
+  let [running, most] = [0, 0];
+  const shop = blockingShop(async (step) => {
+    await step.sleep("rest", "1d").finally(async () => {
+      most = Math.max(most, ++running);
+      await new Promise<void>((end) => shop.clock.after(1000, end));
+      running -= 1;
+    });
+  });
+  const lane = shop.queue.lane("acme");
+  await lane.limit(1);
+  const ids = [await shop.place({ lane: "acme" }), await shop.place({ lane: "acme" })];
+  await lane.pause();
+  await shop.after(Promise.all(ids.map((id) => shop.queue.cancel(id))));
+  const states = await Promise.all(ids.map((id) => shop.queue.getState(id)));
+  expect({ most, states }).toEqual({ most: 1, states: ["dead", "dead"] });
+});
+
+it("a shield that waits is replayed only once, also under a rate limit", async () => {
+  let runs = 0;
+  const unlock = cleaningUp((step, { work }) => step.run("unlock", work("unlock")));
+  const { queue, place, after } = blockingShop((step, tools) => {
+    runs += 1;
+    return unlock(step, tools);
+  });
+  const lane = queue.lane("acme");
+  await lane.rate({ max: 100, duration: "1s" });
+  const id = await place({ lane: "acme" });
+  await lane.pause();
+  await after(queue.cancel(id));
+  expect(runs).toBe(2);
+});
