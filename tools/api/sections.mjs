@@ -14,7 +14,7 @@ const SECTIONS = [
   ["Cron jobs", /\/scheduler/],
   ["Events and streams", /\/(?:event|stream|queue-events)/],
   ["Job data", /\/payload\//],
-  ["Managing queues", /\/(?:admin|doctor|search|stats|retention|command|transfer|list-queues|slice-options)/],
+  ["Managing queues", /\/(?:across|admin|doctor|search|stats|retention|command|transfer|list-queues|slice-options)/],
   ["Connections, IDs, errors and telemetry", /./],
 ];
 
