@@ -101,8 +101,11 @@ const RULES = {
     for (const { subject } of ledger.all("refunded")) if (returnedAt < Infinity) yield `${subject} is refunded`;
   },
 
-  *skippedCleanUpIsReported(_: Program, history: History) {
+  *skippedCleanUpIsReported({ van }: Program, history: History) {
     const { ledger, jobs } = history;
+    // An error that the handler already threw before the cancellation is not reported, as the guide says.
+    const failedAt = ledger.first("failed to reach", "cloud")?.at ?? Infinity;
+    if (van === "after a login" && failedAt <= (ledger.first("stopped")?.at ?? 0)) return;
     const isStopped = ledger.first("stopped") !== undefined && ledger.first("rejected") === undefined;
     // The `try` block starts when the step that rents the van has returned.
     if (!isStopped || ledger.first("rented") === undefined || ledger.first("charged") === undefined) return;

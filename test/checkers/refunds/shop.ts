@@ -24,7 +24,7 @@ export function defineShop({ api: { defineQueue, typed }, prefix, unitMs, progra
   };
 }
 
-/** What one worker process can reach. `outside` throws once it has crashed, so that its leftover code has no effects. */
+/** What one worker process can reach. `outside` throws once it has crashed, so its leftover code has no effects. */
 interface Surroundings {
   readonly outside: () => Ledger;
   readonly sleep: (ms: number) => Promise<void>;
