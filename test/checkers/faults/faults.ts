@@ -156,7 +156,11 @@ export const FAULTS = {
     ],
   ],
   "a workflow that catches its cancellation completes": [
-    [JOB_ENDING, '"value" in ending && cancel.reason === undefined', '"value" in ending'],
+    [
+      JOB_ENDING,
+      '"value" in ending && (cancel.reason === undefined || hasReturned(ledger.journal))',
+      '"value" in ending',
+    ],
     [SETTLEMENT, "if (workflow?.cancelReason !== undefined)", "if (false)"],
   ],
   "a bulk retry runs cancelled jobs": [
@@ -228,6 +232,18 @@ export const FAULTS = {
     ],
   ],
   "a removal takes a job that owes an undo": [["transition/job/remove.ts", "mode === KEEP_UNDOS &&", "false &&"]],
+  // Refunds.
+  "a child's attempts refund its order": [[JOB_ENDING, "if (held !== undefined) return held;", ""]],
+  "a commit hides another charge": [[JOB_ENDING, "problems.unshift(...toCheck);", ""]],
+  "a cancelled job starts its payout": [
+    ["features/steps/state/step-fate.ts", "cancel.reason !== undefined && isCommit(call) &&", "false &&"],
+  ],
+  "a cancellation gives a payout up": [
+    ["features/steps/state/step-call.ts", "return isCommit(call) && call.scope.isShielded &&", "return false &&"],
+  ],
+  "a job completes before its unawaited step": [
+    ["features/steps/replay/left-over-steps.ts", "if (this.#open.size === 0 ||", "if (true ||"],
+  ],
   // Erasing a tenant.
   "an erasure leaves the children": [["features/across/erasure-pass.ts", "await this.#visit(children.flat());", ""]],
   "an erasure leaves the names": [["features/across/removal-batch.ts", "await eraseNames(place, jobs);", ""]],

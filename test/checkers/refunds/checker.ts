@@ -5,7 +5,7 @@ import { generateProgram, type Program, smallerPrograms } from "./generator.ts";
 import { type History, play, type Site } from "./player.ts";
 import { violationsOf } from "./rules.ts";
 
-export const { check, checkSeeds, programsOf, findFaults, shrunk, reportOf } = runnerOf<Program, History, Site>({
+export const { checkSeeds, programsOf, findFaults } = runnerOf<Program, History, Site>({
   generate: generateProgram,
   play,
   judge: violationsOf,
