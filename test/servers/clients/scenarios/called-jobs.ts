@@ -140,6 +140,17 @@ export const CALLED_JOBS: readonly Scenario[] = [
     },
   },
   {
+    title: "the child of a refunded workflow is retried only with force",
+    expected: ["would_lose_work", "ok"],
+    async run(world) {
+      const { child, ending } = await startOrder(world, "reject", {});
+      world.work();
+      await ending();
+      const refusal = await world.queue.retry(child).catch((error: { code: string }) => error.code);
+      return [refusal, await world.queue.retry(child, { force: true })];
+    },
+  },
+  {
     title: "the child of a workflow that does not block gets only its attempts",
     expected: [
       { state: "dead", runs: 10 },

@@ -9,7 +9,7 @@ type Retry = (queue: Queue, id: string) => Promise<unknown>;
 const RETRY_STEPS = ["retry", "plain", "redeliver"];
 
 /** Counts the runs of a job that always fails, for two retries of which the first stalls at one command. */
-async function overlap(flow: (fail: () => never) => Code, retry: Retry, stallAt: "write" | "listing") {
+async function overlap(flow: (fail: () => never) => Code, retry: Retry, stallAt: "listing" | "write" | "reply") {
   let runs = 0;
   const fail = () => {
     runs += 1;
@@ -22,12 +22,13 @@ async function overlap(flow: (fail: () => never) => Code, retry: Retry, stallAt:
   const act = engine.act.bind(engine);
   const spy = vi.spyOn(engine, "act").mockImplementation(async (...call) => {
     const [command, , [step = ""]] = call;
-    if (stallAt === "write" ? command === "FEDIT" && RETRY_STEPS.includes(step) : command === "PLAINJOBS") {
-      spy.mockRestore();
-      stalled.resolve();
-      await released.promise;
-    }
-    return await act(...call);
+    const isWrite = command === "FEDIT" && RETRY_STEPS.includes(step);
+    if (stallAt === "listing" ? command !== "PLAINJOBS" : !isWrite) return await act(...call);
+    spy.mockRestore();
+    const reply = stallAt === "reply" ? await act(...call) : undefined;
+    stalled.resolve();
+    await released.promise;
+    return reply ?? (await act(...call));
   });
   const slow = retry(queue, id);
   await stalled.promise;
@@ -70,6 +71,10 @@ it.each([
 ] as const)("two single retries run %s once", async (_, flow) => {
   const retry: Retry = (queue, id) => queue.retry(id);
   expect(await overlap(flow, retry, "write")).toEqual({ outcome: "not_dead", afterBoth: 2, afterThird: 3 });
+});
+
+it("a bulk retry leaves a parent alone that has run since it was found to have children", async () => {
+  expect(await overlap(parent, bulk, "reply")).toEqual({ outcome: 0, afterBoth: 2, afterThird: 3 });
 });
 
 it("two retries of a flow run its child once", async () => {

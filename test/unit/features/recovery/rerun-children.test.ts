@@ -47,13 +47,23 @@ async function shop(plan: (price: number) => Record<string, FlowJob>, { refundMs
         if (Reflect.get(error, "code") === "would_lose_work") log.push("caught");
         throw error;
       });
-      [state.results] = await Promise.all([run, step.run("check", work("check"), { backoff: "1s" })]);
+      // It waits for the same children, and must not take the death of a replaced one for a failure.
+      const beside = children.run({ note: item("note", 0) });
+      [state.results] = await Promise.all([run, beside, step.run("check", work("check"), { backoff: "1s" })]);
     },
     mail: ({ data }) => work("mail", data.price)(),
     async sale({ data }, context) {
       await charge(context, data.price);
       await context.step.sleep("pack", "30m");
       return await context.step.run("ship", work("ship", data.price));
+    },
+    note() {},
+    async stubborn({ data }, context) {
+      await charge(context, data.price);
+      await context.step.shield(async (step) => {
+        await step.sleep("pack", "30m");
+        await step.run("pay", work("pay", data.price), { commit: true });
+      });
     },
     async payout({ data }, context) {
       await charge(context, data.price);
@@ -163,6 +173,12 @@ describe("a child that has passed a commit", () => {
   });
 });
 
+it("blocks if a cancelled workflow passes a commit in its shield, and completes", async () => {
+  const { log, rerun, order } = await shop((price) => ({ sale: item("stubborn", price) }));
+  await rerun(9);
+  expect([log, await order()]).toEqual([["charge 10", "pay 10"], expect.stringContaining("has completed instead")]);
+});
+
 it("replaces a child that it has cancelled, even if a further rerun asks for the old data", async () => {
   const { state, log, rerun, order, queue } = await shop((price) => ({
     sale: item("sale", price, { opts: { jobId: "s" } }),
@@ -217,7 +233,12 @@ it("the rerun of a completed job without steps replaces its changed children too
   expect([done.slice(3), consequences()]).toEqual([["page", "bind"], ["repeats_children"]]);
 });
 
-it.each(["dead", "block"] as const)("a failed child runs only with its new data (%s)", async (ifExhausted) => {
+it.each([
+  ["dead", 9],
+  ["dead", 10],
+  ["block", 9],
+  ["block", 10],
+] as const)("the failed child of a later call runs once (%s), with the price %d", async (ifExhausted, mailed) => {
   const sent: unknown[] = [];
   let price = 10;
   const world = openWorld();
@@ -229,7 +250,7 @@ it.each(["dead", "block"] as const)("a failed child runs only with its new data 
     async order(_, { step, children }) {
       const quoted = await step.run("quote", () => price);
       await children.run({ proof: shop.job("proof", quoted) });
-      await children.run({ mail: shop.job("mail", quoted) });
+      await children.run({ mail: shop.job("mail", Math.max(quoted, mailed)) });
     },
     proof: () => new Promise((resolve) => world.clock.after(60_000, () => resolve(0))),
     mail: ({ data }) => (price === 10 ? Promise.reject(new Error("HTTP 503")) : void sent.push(data)),
@@ -249,5 +270,5 @@ it.each(["dead", "block"] as const)("a failed child runs only with its new data 
     await world.clock.advance(time);
     expect(await retryMails()).toBe(0);
   }
-  expect([sent, await queue.getState(id)]).toEqual([[9], "completed"]);
+  expect([sent, await queue.getState(id)]).toEqual([[mailed], "completed"]);
 });
