@@ -62,7 +62,12 @@ function hasCommitInDoubt(facts: Facts, { id = "" }: Call): boolean {
 }
 
 /** Whether the program has what a refusal protects. `lost-work/` checks exactly which calls are refused. */
-function protectsWorkflow({ program, history }: Facts, reason: unknown): boolean {
+function protectsWorkflow({ program, history, calls }: Facts, reason: unknown): boolean {
+  // `workflows/recovery/` checks that such a child never ships an unpaid parcel.
+  if (reason === "parent_undone")
+    return (
+      calls.some(({ method }) => method.startsWith("cancel")) || history.events.some(({ type }) => type === "clean-up")
+    );
   // A failure hook that has not run is owed too, and only a workflow with a hook has an undo.
   if (reason === "undo_owed") return JSON.stringify(program.steps).includes('"hasHook":true');
   return history.events.some((event) => {

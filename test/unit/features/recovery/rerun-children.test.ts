@@ -173,10 +173,10 @@ describe("a child that has passed a commit", () => {
   });
 });
 
-it("blocks if a cancelled workflow passes a commit in its shield, and completes", async () => {
+it("blocks if a cancelled workflow passes a commit in its shield", async () => {
   const { log, rerun, order } = await shop((price) => ({ sale: item("stubborn", price) }));
   await rerun(9);
-  expect([log, await order()]).toEqual([["charge 10", "pay 10"], expect.stringContaining("has completed instead")]);
+  expect([log, await order()]).toEqual([["charge 10", "pay 10"], expect.stringContaining("has passed a commit")]);
 });
 
 it("replaces a child that it has cancelled, even if a further rerun asks for the old data", async () => {
