@@ -11,6 +11,22 @@ import type { Ports } from "../engine/ports.ts";
 
 const FRAMES_MAX = 200;
 
+/** Awaits one job's handler at a time. It is reused, because naming a function for each job is slow. */
+interface JobFrame {
+  readonly track: { (result: unknown): Promise<unknown>; name: string };
+  /** Ends the function's name. */
+  readonly suffix: string;
+  /** Starts the function's name. */
+  owner: string;
+  id: string;
+}
+
+/** A handler that never ends keeps its frame. Beyond this many in a process, only a job's worker is known. */
+const JOB_FRAMES_MAX = 10_000;
+
+const jobFrames: JobFrame[] = [];
+const freeFrames: JobFrame[] = [];
+
 /** Awaits the handlers of one worker or stream consumer. */
 export class HandlerTracker {
   /** Resolves like `result`, which a handler returned. */
@@ -24,6 +40,16 @@ export class HandlerTracker {
     this.#frameName = frameNameOf(owner);
     this.track = async (result) => await result;
     Object.defineProperty(this.track, "name", { value: this.#frameName });
+  }
+
+  /** Like {@link track}, and lets {@link awaitingJobId} find the job. */
+  trackJob(id: string, result: unknown): Promise<unknown> {
+    const frame = freeFrames.pop() ?? createJobFrame();
+    if (frame === undefined) return this.track(result);
+    if (frame.owner !== this.#frameName) frame.track.name = this.#frameName + frame.suffix;
+    frame.owner = this.#frameName;
+    frame.id = id;
+    return frame.track(result);
   }
 
   /** Waits for `work`, unless a tracked handler awaits the returned promise. */
@@ -42,6 +68,27 @@ export class HandlerTracker {
 /** Whether a handler of `owner` awaits the calling async function. Call it after an `await`. */
 export function isAwaitedByHandler(owner: string): boolean {
   return currentStack().includes(frameNameOf(owner));
+}
+
+/** Returns the ID of the job whose handler awaits the calling async function. Call it after an `await`. */
+export function awaitingJobId(): string | undefined {
+  const stack = currentStack();
+  return jobFrames.find(({ track }) => stack.includes(track.name))?.id;
+}
+
+function createJobFrame(): JobFrame | undefined {
+  if (jobFrames.length >= JOB_FRAMES_MAX) return undefined;
+  const track = async (result: unknown): Promise<unknown> => {
+    try {
+      return await result;
+    } finally {
+      freeFrames.push(frame);
+    }
+  };
+  Object.defineProperty(track, "name", { writable: true });
+  const frame: JobFrame = { track, suffix: ` #${jobFrames.length}#`, owner: "", id: "" };
+  jobFrames.push(frame);
+  return frame;
 }
 
 function frameNameOf(owner: string): string {

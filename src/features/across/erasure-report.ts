@@ -70,11 +70,21 @@ export function notErasedError(done: Erasure, rest: NotErased): EchoMQError {
   });
   if (leftCount > 0) parts.unshift(`${leftCount === 1 ? "1 job is" : `${leftCount} jobs are`} left.`);
   if (unchecked.length > 0) {
-    const problem = `Some jobs in ${some(unchecked.map(quote))} have no tag or lane, and their data could not be checked.`;
-    parts.push(`${problem} Pass the definitions, with their codecs, in queues or --definitions.`);
+    parts.push(
+      `The data of some jobs in ${some(unchecked.map(quote))} could not be checked.`,
+      "Pass the definitions in queues or --definitions.",
+      "Their codecs must read every job and row of history, including those with an old key or without encryption.",
+    );
   }
   if (parts.length === 0) parts.push("New jobs keep arriving. Stop its producers, and repeat the call.");
-  return new EchoMQError("not_erased", `The tenant is not erased yet. ${parts.join(" ")}`, {
-    details: { ...done, ...rest },
-  });
+  return errorOf(parts.join(" "), { ...done, ...rest });
+}
+
+export function oldWorkerError(done: Erasure, queue: string): EchoMQError {
+  const problem = `A worker of 0.13.0 or earlier runs in ${quote(queue)}, so erasing could delete the jobs that its undos add.`;
+  return errorOf(`${problem} Upgrade it, or pass force.`, { ...done, left: [], leftCount: 0, unchecked: [] });
+}
+
+function errorOf(reason: string, details: Erasure & NotErased): EchoMQError {
+  return new EchoMQError("not_erased", `The tenant is not erased yet. ${reason}`, { details: { ...details } });
 }

@@ -10,12 +10,15 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger, Ports } from "../../core/engine/ports.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { awaitingJobId } from "../../core/support/handler-tracker.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import { sleep } from "../../core/support/sleep.ts";
 import { canStall, timerTime } from "../../core/support/timer-time.ts";
+import { isLive, readListedWorkers } from "../admin/worker-registry.ts";
 import { type JobPlace, keyOf, readEach } from "../command/job-place.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
 import { readQueueNames } from "../command/queue-names.ts";
+import { readServerNow } from "../command/server-clock.ts";
 import { aliasText } from "../deduplication/dedup-name.ts";
 import { readAncestors, rowState } from "../flow/read/flow-parents.ts";
 import { RowErasure } from "../history/history-erasure.ts";
@@ -27,7 +30,7 @@ import type { JobSummary } from "../search/job-summary.ts";
 import { tagPages } from "../search/tag-pages.ts";
 import { currentStep } from "../steps/reading.ts";
 import { ErasurePass, type PassContext, type Start } from "./erasure-pass.ts";
-import { type Erasure, LISTED_MAX, notErasedError } from "./erasure-report.ts";
+import { type Erasure, LISTED_MAX, notErasedError, oldWorkerError } from "./erasure-report.ts";
 import { hadChildren } from "./job-children.ts";
 import { eraseStaleTags, missingAmong } from "./job-traces.ts";
 import type { Member } from "./removal-batch.ts";
@@ -76,7 +79,10 @@ export async function eraseTenant(
   const { engine, logger } = source;
   const stepKey = currentStep.getStore()?.key;
   const mayWait = canStall(engine.ports.clock) && (stepKey === undefined || force);
-  const spared = new Set((await findCaller(engine, queues, stepKey)).map(keyOf));
+  // A step's key starts with the job's ID.
+  const callerId = stepKey?.split(":")[0] ?? awaitingJobId();
+  if (!force) await refuseOldWorkers(queues, done);
+  const spared = new Set((await findCaller(engine, queues, callerId)).map(keyOf));
   const erasure = new TenantErasure({ ports: engine.ports, logger, listQueues, filters, spared, done });
   const unchecked = await erasure.run({ force, timeoutMs: givenMs ?? (mayWait ? TIMEOUT_MS_DEFAULT : 0) });
   for (const queue of queues) for (const lane of wholeLanesOf(filters)) await resetLane(queue, lane);
@@ -266,9 +272,19 @@ function goneJob(start: Start): Member {
   return { ...start, state: undefined, height: 0 };
 }
 
-/** Returns the job whose step has called, and its ancestors. A step's key starts with the job's ID. */
-async function findCaller(engine: Engine, queues: readonly QueueCore[], stepKey?: string): Promise<JobPlace[]> {
-  const id = stepKey?.split(":")[0];
+/** Such a worker does not mark the jobs that its undos add, so the erasure would delete the refunds that it causes. */
+async function refuseOldWorkers(queues: readonly QueueCore[], done: Erasure): Promise<void> {
+  await readEach(queues, async (queue) => {
+    const source = queue[CONTEXT];
+    const old = ((await readListedWorkers(source).catch(ifDenied)) ?? []).filter((each) => each.isTooOldToRecord);
+    if (old.length === 0) return;
+    const now = await readServerNow(source.engine);
+    if (old.some((worker) => isLive(worker, now))) throw oldWorkerError(done, source.queue);
+  });
+}
+
+/** Returns the calling job and its ancestors. */
+async function findCaller(engine: Engine, queues: readonly QueueCore[], id?: string): Promise<JobPlace[]> {
   if (id === undefined) return [];
   const names = new Set([...queues.map(({ name }) => name), ...((await readQueueNames(engine).catch(ifDenied)) ?? [])]);
   for (const queueName of names)

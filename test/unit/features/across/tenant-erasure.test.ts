@@ -1,10 +1,12 @@
 /** What `erase` waits for, gives up and reports. `test/checkers/tenants` searches the whole store afterwards. */
 
 import { expect, it } from "vitest";
+import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
 import { defineQueue, FlowProducer, typed, UnrecoverableError } from "../../../../src/index.ts";
 import { json, withEncryption } from "../../../../src/integrations/codec/index.ts";
 import { failCalls } from "../../../support/fail-calls.ts";
 import { warningsOf } from "../../../support/worlds/test-world.ts";
+import { untilAborted } from "../steps/step-functions.ts";
 import { ACME, GLOBEX, notErased, OWNED, tenantsFixture } from "./tenants-fixture.ts";
 
 const TAG = { tag: "t:acme" };
@@ -227,6 +229,48 @@ it("in a step, spares the caller and its parent, and is retried until the undos 
   const { id } = await world.queue(accounts).add("close", ACME);
   await world.waitForState(id, "completed");
   expect(ledger).toEqual(["refund acme"]);
+});
+
+it("in a plain job, spares the caller, and stops the tenant's other job on its worker", async () => {
+  const { world, across } = tenantsFixture();
+  const accounts = defineQueue("accounts", { jobs: { close: {}, export: {} }, ...OWNED });
+  const handlers = accounts.handlers({
+    export: (_, context) => untilAborted(context as never),
+    async close(_, { signal }) {
+      const { jobs } = await across(TAG).erase();
+      return { jobs, isAborted: signal.aborted };
+    },
+  });
+  world.worker(accounts, handlers, { concurrency: 2, removeOnComplete: false }).on("failed", () => {});
+  const queue = world.queue(accounts);
+  const other = await queue.add("export", ACME);
+  await world.waitForState(other.id, "active");
+  const { id } = await queue.add("close", ACME);
+  await world.waitForState(id, "completed");
+  expect(await (await queue.getJob(id))?.result()).toEqual({ jobs: 1, isAborted: false });
+  expect(await queue.getJob(other.id)).toBeUndefined();
+});
+
+it.each([
+  { version: "0.13.0", ageMs: 0, force: false, isRefused: true },
+  { version: "0.13.0", ageMs: 0, force: true, isRefused: false },
+  { version: "0.13.0", ageMs: 11_000, force: false, isRefused: false },
+  { version: "0.14.0", ageMs: 0, force: false, isRefused: false },
+])("changes nothing beside a live worker whose undos add unmarked jobs: %j", async ({ version, ageMs, ...rest }) => {
+  const { world, payments, across } = tenantsFixture();
+  const refunds = world.queue(payments);
+  await refunds.add("refund", ACME);
+  await world.queue("shop").add("mail", GLOBEX);
+  const entry = JSON.stringify({ askedAt: world.clock.now() - ageMs, beatMs: 1000, concurrency: 1, version });
+  await world.connection.command(["HSET", new QueueKeys("shop").workers, "old", entry]);
+  const erasure = across(TAG).erase({ force: rest.force });
+  if (rest.isRefused)
+    expect(await notErased(erasure)).toMatchObject({
+      code: "not_erased",
+      message: expect.stringMatching(/0.13.*"shop"/),
+    });
+  else await erasure;
+  expect(await refunds.count()).toBe(rest.isRefused ? 1 : 0);
 });
 
 it("reaches a queue of which only history is left, and the history of children", async () => {
