@@ -43,6 +43,34 @@ export const tpruneScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "untagged_jobs_are_listed_and_pruned",
+    contract: "While the index of untagged jobs exists, adds list such jobs, and pruning drops only those that left.",
+    async run(t) {
+      const index = t.key("gindex:untagged");
+      await t.command("HSET", t.key("meta"), "untagged", "1");
+      await t.act("ADMIT", ["", "1", t.id(), "p"]);
+      same(await t.members("gindex:untagged"), [], "without an index");
+      await t.command("ZADD", index, "0", "started");
+      same(((await t.act("SWEEP", SWEEP)) as unknown[]).at(-1), 1, "what a sweep reports");
+      const ids = [t.id(), t.id(), t.id(), t.id(), t.id(), t.id()] as const;
+      const [single, first, second, parent, child, replaced] = ids;
+      await t.act("ADMIT", ["", "1", single, "p"]);
+      await t.act("ADMIT", ["", "2", first, "p", second, "p", "y", "1", t.id(), "p", "a\0"]);
+      await t.act("HOLD", ["2", "", parent, "p"]);
+      await t.act("CHILD", [parent, "", "fp", "", child, "p"]);
+      await t.act("CHILD", [parent, "", "fp", "y", t.id(), "p", "a\0"]);
+      await t.act("ADMIT", ["dmy", "1", replaced, "p", "x", "replace", "a\0"]);
+      await t.act("ADMIT", ["dm", "1", t.id(), "p", "x", "replace"]);
+      const entries = ids.map((id) => `\0${id}`);
+      same(await t.members("gindex:untagged"), [...entries, "started"], "the index");
+      same(((await t.act("SWEEP", SWEEP)) as unknown[]).at(-1), 1, "what a sweep reports of both indexes");
+      await t.act("ADMIT", ["dmy", "1", t.id(), "p", "x", "replace", "a\0"]);
+      await t.command("ZADD", index, "0", `\0${t.id()}`);
+      same(await t.act("TPRUNE", ["50"]), [11, 2], "the counts");
+      same(await t.members("gindex:untagged"), [...entries.slice(0, -1), "started"], "the pruned index");
+    },
+  },
+  {
     name: "passive_messages_start_no_successor",
     contract: "A passive message goes along to a successor, which keeps the tags, but never starts one.",
     async run(t) {

@@ -44,3 +44,6 @@ export function archiveMarkKey(stream: Bytes): Bytes {
 export function metricsDataKey(metrics: Bytes): Bytes {
   return `${metrics}:data`;
 }
+
+/** The field of `meta` that makes adds look for the index of untagged jobs. */
+export const UNTAGGED_FIELD = "untagged";

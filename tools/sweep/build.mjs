@@ -15,7 +15,7 @@ const PATH = "src/transition/store/swept-keys.generated.ts";
 const inRepository = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
 /** Idle queues often have these keys, so `findTimers` (store/upkeep.ts) looks at them separately. */
-const TIMERS = ["schedule", "expiry", "repeat", "cron", "gindex:tags"];
+const TIMERS = ["schedule", "expiry", "repeat", "cron", "gindex:tags", "gindex:untagged"];
 
 /** A pause only withholds the wake-up signal, which a queue without ready or due jobs does not get anyway. */
 const PAUSE_CHECK = "HEXISTS meta paused";

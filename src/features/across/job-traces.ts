@@ -15,6 +15,7 @@ import {
   outputKey,
   resultKey,
   tagIndexKey,
+  untaggedIndexKey,
   watchKey,
 } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply, optionalBytes, pairsOf } from "../command/command-reply.ts";
@@ -108,14 +109,20 @@ export function eventEraser({ engine, queue }: QueuePlace, jobs: readonly Traced
 
 /** For jobs that are gone. */
 export async function eraseTags({ engine, queue }: QueuePlace, jobs: readonly TracedJob[]): Promise<void> {
-  const key = tagIndexKey(new QueueKeys(queue).base);
+  const { base } = new QueueKeys(queue);
   const entries = jobs.flatMap(({ id, tags = [] }) => tags.map((tag) => `${bytesOf(tag)}\0${id}`));
-  for (const page of pagesOf(entries)) await engine.command(["ZREM", key, ...page]);
+  for (const page of pagesOf(entries)) await engine.command(["ZREM", tagIndexKey(base), ...page]);
+  const untagged = jobs.flatMap(({ id, tags = [] }) => (tags.length === 0 ? `\0${id}` : []));
+  for (const page of pagesOf(untagged)) await engine.command(["ZREM", untaggedIndexKey(base), ...page]);
 }
 
 /** Drops the entries of all jobs that are gone, because nothing else says which tags a job had. */
 export async function eraseStaleTags(place: QueuePlace): Promise<void> {
-  const key = tagIndexKey(new QueueKeys(place.queue).base);
+  const { base } = new QueueKeys(place.queue);
+  for (const key of [tagIndexKey(base), untaggedIndexKey(base)]) await eraseStaleEntries(place, key);
+}
+
+async function eraseStaleEntries(place: QueuePlace, key: Bytes): Promise<void> {
   for (let from: Bytes | undefined = "-"; from !== undefined;) {
     const reply = await place.engine.command(["ZRANGE", key, from, "+", "BYLEX", "LIMIT", "0", String(PAGE)]);
     const entries: Bytes[] = listOf(reply).map(bytesReply);

@@ -86,8 +86,6 @@ export class ImpliedMatches {
   uncheckedCount = 0;
   /** Whether the search for such jobs has ended at its limit or at a denial, so that there may be more. */
   hasStoppedEarly = false;
-  /** Whether a job has lacked the tags that its data implies, whichever those are. */
-  hasMetUntagged = false;
   readonly #source: MatchSource;
   readonly #filter: JobFilter;
   readonly #jobNames: readonly string[] | undefined;
@@ -140,7 +138,6 @@ export class ImpliedMatches {
     const { derivesLanes, derivesTags } = reachOf(this.#source);
     const implied = derivesLanes || derivesTags ? await impliedBy(this.#source, job).catch(() => undefined) : undefined;
     if (implied === undefined) return void this.uncheckedCount++;
-    this.hasMetUntagged ||= implied.tags.length > (job.tags?.length ?? 0);
     const { lane, tag } = this.#filter;
     const hasLane = lane === undefined || lane === job.lane || lane === implied.lane;
     return hasLane && (tag === undefined || [...(job.tags ?? []), ...implied.tags].includes(tag));

@@ -2,10 +2,13 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
-import { tagIndexKey } from "../../transition/store/keys.ts";
+import { tagIndexKey, untaggedIndexKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 
 const PAGE_IDS = 1000;
+
+/** Stands for the jobs without tags, in a queue that has an index of them. */
+export const NO_TAG = "";
 
 interface TagPageRequest {
   readonly tag: string;
@@ -22,7 +25,8 @@ export async function readTagPage(engine: Engine, base: Bytes, request: TagPageR
   const [first, past] = [`[${tag}\0`, `(${tag}\x01`];
   const from = after === undefined ? undefined : `(${tag}\0${after}`;
   const range = ascending ? [from ?? first, past, "BYLEX"] : [from ?? past, first, "BYLEX", "REV"];
-  const entries = await engine.command(["ZRANGE", tagIndexKey(base), ...range, "LIMIT", "0", String(limit)]);
+  const key = tag === NO_TAG ? untaggedIndexKey(base) : tagIndexKey(base);
+  const entries = await engine.command(["ZRANGE", key, ...range, "LIMIT", "0", String(limit)]);
   return listOf(entries).map((entry) => bytesReply(entry).slice(tag.length + 1));
 }
 

@@ -16,6 +16,7 @@ import { isJobId, jobExists, NO_JOB_ID, readFields, wholeOr } from "../store/job
 import { assignName, assignNameFor, freeName, isNameTaken, nameOwner } from "../store/jobs/names.ts";
 import { reindexTags } from "../store/jobs/tags.ts";
 import { takeSavedToken } from "../store/jobs/tokens.ts";
+import { indexUntagged } from "../store/jobs/untagged.ts";
 import { jobKey } from "../store/keys.ts";
 import { demandAdoption, demandDeletion } from "../store/permissions.ts";
 
@@ -36,7 +37,7 @@ function mayBeRepeat(s: Server, base: Bytes, id: Bytes, args: Bytes[]): boolean 
 function restore(s: Server, base: Bytes, id: Bytes, args: Bytes[], isCopy: boolean): number {
   const row = jobKey(base, id);
   const stage = stagedJob(base, args[PASTRESTORE_ARG.stage]);
-  const [state, finishedAt, alias] = readFields(s, stage, ["state", "finished_at", "alias"]);
+  const [state, finishedAt, alias, tags] = readFields(s, stage, ["state", "finished_at", "alias", "tags"]);
   if (state === false || (state !== "dead" && state !== "completed") || jobExists(s, row)) return 0;
   // A failover can lose a slice, and a job without some of its steps would repeat them.
   if (countStaged(s, stage) !== s.num(args[PASTRESTORE_ARG.items])) return 0;
@@ -52,7 +53,8 @@ function restore(s: Server, base: Bytes, id: Bytes, args: Bytes[], isCopy: boole
   expireAfter(s, base, id, MARK_MS);
   assignNameFor(s, base, markOf(id), args[PASTRESTORE_ARG.sequence], MARK_MS);
   if (state === "dead" && alias !== false && !isNameTaken(s, base, alias)) assignName(s, base, alias, id);
-  reindexTags(s, base, id);
+  if (tags === false) indexUntagged(s, base, [id]);
+  else reindexTags(s, base, id);
   takeSavedToken(s, base, id);
   return 1;
 }

@@ -53,8 +53,8 @@ export function isLimited(s: Server, base: Bytes): boolean {
   return false;
 }
 
-/** The fields of `meta` that an add reads, in one command: those that place a job, and those that block the queue. */
-export const ADD_SETTING = layout(["order", "tenancy", "paused", "concurrency"]);
+/** The fields of `meta` that an add reads, in one command: those that place or index a job, or block the queue. */
+export const ADD_SETTING = layout(["order", "tenancy", "untagged", "paused", "concurrency"]);
 
 /** Whether a queue with these settings needs a wake-up signal: it has none, and is neither paused nor limited. */
 export function needsSignal(s: Server, base: Bytes, wake: Bytes, settings: (Bytes | false)[]): boolean {

@@ -92,6 +92,7 @@ const COMMON_NAMES = [
   "withdrawn",
   "history",
   "tags",
+  "untagged",
 ];
 
 /** The values available to one transition that may become part of a key. */
@@ -143,7 +144,7 @@ class Watch {
     const values = Array.isArray(reply) ? reply.flat() : [reply];
     if (MEMBER_READERS.has(command) && MEMBER_SOURCES.some((type) => fits(type, suffix))) this.#add(values);
     // An entry of the tag index ends with a job ID.
-    if (suffix === "gindex:tags") this.#add(values.map((value) => String(value).split("\0")[1]));
+    if (/^gindex:(?:tags|untagged)$/.test(suffix)) this.#add(values.map((value) => String(value).split("\0")[1]));
     // A field of `rate` is a letter and a lane.
     if (command === "HSCAN" && suffix === "rate") this.#add(values.map((value) => String(value).slice(1)));
     if (command === "GET" && fits("de:<dedup>", suffix)) this.#add(values);

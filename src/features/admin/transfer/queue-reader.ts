@@ -37,6 +37,7 @@ const TRANSIENT: ReadonlySet<string> = new Set([
   "gindex:depths",
   "gindex:names",
   "gindex:ages",
+  "gindex:untagged",
 ]);
 
 /** Transient keys are not exported and do not make a queue non-empty. */

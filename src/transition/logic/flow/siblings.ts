@@ -8,6 +8,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { isJobId } from "../../store/jobs/job.ts";
 import { FREE_WITH_LISTENERS, probeNewJobs, SOME_TAKEN } from "../../store/jobs/names.ts";
+import { gatherUntaggedIndex } from "../../store/jobs/untagged.ts";
 import { jobKey } from "../../store/keys.ts";
 import { isOpen } from "../../store/settings.ts";
 import { signalClaimable } from "../../store/states/change.ts";
@@ -68,6 +69,7 @@ export function addSiblings(
     jobs[i] = job + i * width;
     rows[i] = jobKey(base, args[first + i * width + ID]);
   }
+  gatherUntaggedIndex(rows, base);
   const found = probeNewJobs(s, base, rows);
   if (found === SOME_TAKEN) return false;
   const open = isOpen(s, base);

@@ -1,6 +1,6 @@
 /** An action on a lane or a definition's tag reaches the jobs that were added without them. */
 
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Archiver, defineQueue, type JobFilter, type JobOptions, typed } from "../../../../src/index.ts";
 import { openWorld, warningsOf } from "../../../support/worlds/test-world.ts";
 
@@ -118,29 +118,6 @@ it("reports a job whose data cannot be decoded", async () => {
 
 describe("in a long queue", () => {
   const backlog = Array.from({ length: 1001 }, () => ({ name: "send" as const, data: { tenant: "other" } }));
-
-  it("that is fully tagged, cancellations by tag walk it once a minute, and removals always", async () => {
-    const { world, queue, add } = setup();
-    await queue.addBulk(backlog);
-    await queue.cancelJobs({ tag: "t:acme" });
-    const command = vi.spyOn(world.connection, "command");
-    await queue.cancelJobs({ tag: "t:acme" });
-    expect(command.mock.calls.length).toBeLessThan(10);
-    await add("acme");
-    expect(await queue.removeJobs({ tag: "t:acme", state: "pending" })).toBe(1);
-    await add("acme");
-    await world.advance("1m");
-    expect(await queue.cancelJobs({ tag: "t:acme" })).toBe(1);
-  });
-
-  it("with an untagged job of any tenant, every cancellation walks it", async () => {
-    const { queue, add } = setup();
-    await queue.addBulk(backlog);
-    await add("other");
-    await queue.cancelJobs({ tag: "t:acme" });
-    await add("acme");
-    expect(await queue.cancelJobs({ tag: "t:acme" })).toBe(1);
-  });
 
   it("a queue by name does not walk it, and says so", async () => {
     const { world, queue, byName, start } = setup();

@@ -75,7 +75,7 @@ export interface SweepReply {
   readonly hasLines: boolean | undefined;
   /** With `deaths`: the jobs that have died outside a handler, each reported once. */
   readonly deaths: SweepDeath[] | undefined;
-  /** With `tags`: whether the tag index has entries, which `TPRUNE` keeps bounded. */
+  /** With `tags`: whether `gindex:tags` or `gindex:untagged` has entries, which `TPRUNE` keeps bounded. */
   readonly hasTags: boolean | undefined;
 }
 
