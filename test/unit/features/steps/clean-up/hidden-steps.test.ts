@@ -49,6 +49,12 @@ it.each<[string, string, Code]>([
   expect({ done, cleanUp: (await after("1m")).cleanUp }).toEqual({ done: [], cleanUp: "done" });
 });
 
+it("recording such a charge's undo by hand says what to do instead", async () => {
+  const { queue, id, after } = await startOrder(loop(["a", "b"], "b"));
+  await after("1m");
+  await expect(queue.completeUndo(id, "charge-b")).rejects.toThrow("retry with cleanUp");
+});
+
 it("a fee after a cancellation names the charge, but not one that was shipped before", async () => {
   const { cancel, after } = await startOrder(async (t) => {
     await take(t, "visa").then(() => ship(t, "van"));
