@@ -49,6 +49,7 @@ describe("a shield that opens with a commit", () => {
       ["release"],
       (t) => reserve(t).finally(() => t.step.shield(() => load(t)).then(() => pay(t))),
     ],
+    ["follows a skipped commit", ["release"], (t) => reserve(t).then(() => pay(t, "x").catch(() => pay(t)))],
     ["follows a query", ["refund"], (t) => t.charge().then(() => t.pause(100).finally(() => pay(t)))],
     [
       "follows a failure",
@@ -78,7 +79,7 @@ describe("a shield that opens with a commit", () => {
     const { job, done, queue, id, after } = await cancelled(code);
     expect(job).toMatchObject({
       cleanUp: "failed",
-      lastError: expect.stringContaining('commit of "pay" did not start'),
+      lastError: expect.stringMatching(/commit of ("x", )?"pay" did not start/),
     });
     await queue.retry(id, { cleanUp: true });
     const { state, cleanUp = "done" } = await after("1m");
@@ -117,6 +118,56 @@ describe("a shield that opens with a commit", () => {
         await step.shield((own) => own.run(name, () => pause(100).then(effect(name)), { commit }));
     });
     expect(done).toEqual(["ada"]);
+  });
+
+  describe.each([false, true])("in a payroll that catches each payout's error (has branched: %s)", (hasBranched) => {
+    type Turn = (tools: Tools, name: string, payOut: () => Promise<unknown>) => Promise<unknown>;
+    const note = ({ step }: Tools, name: string) => step.run(`note-${name}`, () => {});
+
+    it.each<[string, string[], Turn]>([
+      ["goes straight on", ["ada"], (_, __, payOut) => payOut()],
+      ["records the error", ["ada"], (t, name, payOut) => payOut().catch(() => note(t, name))],
+      [
+        "records it in a shield",
+        ["ada"],
+        (t, name, payOut) => payOut().catch(() => t.step.shield(() => note(t, name))),
+      ],
+      // The first payout after the error cannot be told from a cancellation fee.
+      ["sends a payslip", ["ada", "bob"], (t, name, payOut) => payOut().then(() => note(t, name))],
+    ])("stops and names the rest if the loop %s", async (_, paid, turn) => {
+      const { done, job } = await cancelled(async (t) => {
+        if (hasBranched) await Promise.all([note(t, "a"), note(t, "b")]);
+        for (const name of ["ada", "bob", "cy", "di"]) {
+          const payOut = () =>
+            t.step.shield((own) => own.run(name, () => t.pause(100).then(t.effect(name)), { commit }));
+          await turn(t, name, payOut).catch(() => {});
+        }
+      });
+      expect({ done, cleanUp: job.cleanUp }).toEqual({ done: paid, cleanUp: "failed" });
+      expect(job.lastError).toContain('"cy", "di" did not start');
+    });
+  });
+
+  it("ends a loop that tries until it has paid", { tags: "slow" }, async () => {
+    const { done, job } = await cancelled(async (t) => {
+      await load(t);
+      for (let turn = 0; t.context.signal.aborted || turn === 0; turn++) await pay(t, `pay-${turn}`).catch(() => {});
+    });
+    expect({ done, state: job.state }).toEqual({ done: [], state: "dead" });
+    expect(job.lastError).toContain("kept calling steps");
+  });
+
+  it("runs for each refund of a catch block", async () => {
+    const { done } = await cancelled((t) => stay(t).catch(() => pay(t, "ada").then(() => pay(t, "bob"))));
+    expect(done).toEqual(["ada", "bob"]);
+  });
+
+  it("runs after a refused step, if it is the first commit since the cancellation", async () => {
+    const { done } = await cancelled(async (t) => {
+      await Promise.all([pay(t, "deposit"), t.charge()]);
+      await stay(t).catch(() => load(t).finally(() => pay(t, "fee")));
+    });
+    expect(done).toEqual(["deposit", "fee"]);
   });
 
   it("runs when the cancelled job is retried", async () => {
