@@ -1603,7 +1603,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "wake",
   ],
   HALT: ["gbackoff", "halts", "meta", "pending", "rest", "wake"],
-  LIMITS: ["active", "gbackoff", "meta", "pending", "rate", "rest", "ring", "wake"],
+  LIMITS: ["active", "gbackoff", "meta", "pending", "rate", "rest", "resumed", "ring", "wake"],
   OBLITERATE: [
     "active",
     "awaiting",

@@ -4200,7 +4200,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "part", kind: "word", words: ["both", "concurrency", "rate"] },
     ],
     optional: [],
-    uses: ["gbackoff", "active", "meta", "pending", "rate", "rest", "ring", "wake"],
+    uses: ["gbackoff", "active", "meta", "pending", "rate", "rest", "resumed", "ring", "wake"],
   },
   OBLITERATE: {
     plane: "operator",

@@ -161,7 +161,7 @@ export const FAULTS = {
       '"value" in ending && (cancel.reason === undefined || hasReturned(ledger.journal))',
       '"value" in ending',
     ],
-    [SETTLEMENT, "if (workflow?.cancelReason !== undefined)", "if (false)"],
+    [SETTLEMENT, "if (workflow?.cancelReason !== undefined && !workflow.hasReturned)", "if (false)"],
   ],
   "a bulk retry runs cancelled jobs": [
     [DECIDE_RETRY, 'if (status === "cancelled" || status === "clean_up_failed")', 'if (status === "clean_up_failed")'],

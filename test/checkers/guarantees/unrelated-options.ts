@@ -7,6 +7,10 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
     "StepCallOptions.* AskOptions.* CancelOptions.force RetryOptions.cleanUp *.ifDead WorkerOptions.workflowHistory",
   "gives up a workflow's undos or results, and lost-work/ sets it": `RemoveOptions.force RemoveJobsOptions.force CleanOptions.force
     DrainOptions.force RetryOptions.force RetryFlowOptions.force`,
+  "gives up the jobs that undos have added; unit/features/search tests that": `LaneDrainOptions.force
+    CancelJobsOptions.force`,
+  "belongs to the erasure of a tenant, and test/checkers/tenants sets it": "AcrossQueuesOptions.queues EraseOptions.*",
+  "reruns workflows in bulk, and test/checkers/workflows/recovery sets it": "RetryJobsOptions.fromStep",
   "belongs to history, and endings/ runs these programs with it": "*.history",
   "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.* WatchOptions.*
     FlowTreeOptions.* ListQueuesOptions.* ProblemOptions.* ExportOptions.* CheckReplayOptions.* EndingsOptions.* *.dryRun`,

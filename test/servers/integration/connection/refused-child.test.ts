@@ -1,4 +1,4 @@
-/** A workflow goes on after the server has refused to store the child of its `step.call`. */
+/** A workflow is blocked while the server refuses to store the child of its `step.call`, and then goes on. */
 
 import { expect, it } from "vitest";
 import { type Handlers, Queue, Worker } from "../../../../src/index.ts";
@@ -6,8 +6,8 @@ import { recordingPorts } from "../valkey/setup-engine.ts";
 import { closing, ownServer } from "./everyday-use.ts";
 
 it.for([
-  ["only read", "a catch"],
-  ["not use", "a catch"],
+  ["only read", "a retry despite a catch"],
+  ["not use", "a retry despite a catch"],
   ["only read", "a retry"],
   ["not use", "a retry"],
   ["not use", "fromStep"],
@@ -21,7 +21,7 @@ it.for([
     async order(_, { step, children }) {
       await step.version(1);
       const call = step.call("mail", { queueName: "mail", name: "mail" });
-      await (exit === "a catch" ? call.catch(() => {}) : call);
+      await (exit === "a retry despite a catch" ? call.catch(() => {}) : call);
       await children.run({ ship: { queueName: "orders", name: "ship" } });
     },
     ship: () => void done.push("ship"),
@@ -30,11 +30,10 @@ it.for([
   closing(new Worker("mail", () => void done.push("mail"), options));
   const queue = closing(new Queue("orders", options));
   const { id } = await queue.add("order", {}, { attempts: 1, removeOnComplete: false });
-  if (exit !== "a catch") {
-    await expect.poll(() => queue.getState(id)).toBe("dead");
-    await server.command("ACL", "SETUSER", "worker", "~emq:{mail}:*");
-    await queue.retry(id, exit === "fromStep" ? { fromStep: "mail" } : {});
-  }
+  await expect.poll(() => queue.getJob(id)).toMatchObject({ blocked: { reason: "failing" } });
+  expect(done).toEqual([]);
+  await server.command("ACL", "SETUSER", "worker", "~emq:{mail}:*");
+  await queue.retry(id, exit === "fromStep" ? { fromStep: "mail" } : {});
   await expect.poll(() => queue.getState(id)).toBe("completed");
-  expect(done).toEqual(exit === "a catch" ? ["ship"] : ["mail", "ship"]);
+  expect(done).toEqual(["mail", "ship"]);
 });

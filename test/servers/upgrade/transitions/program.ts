@@ -46,6 +46,9 @@ const SETTINGS: readonly Verb[] = ["LIMITS", "QPAUSE", "GPAUSE", "GRATE", "GLIMI
 const HISTORY_COMMANDS: readonly Verb[] = ["PASTDROP", "PASTNOTE", "PASTPOLICY", "PASTRESTORE", "PASTSTAGE"];
 /** The commands that the latest release lacks. */
 const NEW_COMMANDS: readonly Verb[] = ["BULK", "HALT", "PLAINJOBS", ...HISTORY_COMMANDS];
+
+/** The same for the words of `FEDIT`. */
+const NEW_EDITS = ["plain", "relist", "if"];
 const SETTING_KEYS = ["meta", "paused", "glimit"].map((type) => BASE + type);
 
 export function sourceOf({ seed, isDamaged, bullMqShare }: Program): CommandSource {
@@ -68,7 +71,8 @@ export function* stepsOf(program: Program, source: CommandSource): Generator<Ste
 function isWanted({ hasWorkflows, isPlain }: Program, step: Step): boolean {
   if (step.kind === "clock") return true;
   if (step.kind === "command") return !isPlain || !SETTING_KEYS.includes(step.parts[1] ?? "");
-  if (NEW_COMMANDS.includes(step.command) || (step.command === "FEDIT" && step.args.includes("plain"))) return false;
+  if (NEW_COMMANDS.includes(step.command)) return false;
+  if (step.command === "FEDIT" && NEW_EDITS.some((word) => step.args.includes(word))) return false;
   return (hasWorkflows || !WORKFLOW_COMMANDS.includes(step.command)) && !(isPlain && SETTINGS.includes(step.command));
 }
 

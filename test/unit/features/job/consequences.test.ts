@@ -57,7 +57,7 @@ it.each(["removeJobs", "clean"] as const)(
     await run();
     down.add("refund");
     const { id } = await finished({ id: await run() }, "dead");
-    expect([await queue[by]({ state: "dead" }), warnings]).toEqual([1, lines(`keeps 1 job (${id})`)]);
+    expect([await queue[by]({ state: "dead" }), warnings]).toEqual([1, lines(`spares 1 job (${id})`)]);
   },
 );
 
@@ -71,7 +71,7 @@ it.each(["removeJobs", "drain"])("%s names a job with pending undos, but not a s
   expect([await queue.drain({ suspended: true }), warnings]).toEqual([0, []]);
   if (by === "drain") await queue.drain({ scheduled: true, suspended: true });
   else await queue.removeJobs({ state: "scheduled" }, { suspended: true });
-  expect([await queue.getState(id), warnings]).toEqual(["scheduled", lines(`keeps 1 job (${id})`)]);
+  expect([await queue.getState(id), warnings]).toEqual(["scheduled", lines(`spares 1 job (${id})`)]);
 });
 
 it.each([
