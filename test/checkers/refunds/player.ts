@@ -13,7 +13,9 @@ import { defineShop, type Setting, shopHandlers } from "./shop.ts";
 export type Site = Target & { readonly previous?: { readonly api: typeof Api; readonly engine: Api.Engine } };
 
 /** What an operator sees of a workflow at the end. */
-export type View = Pick<Api.JobInfo, "id" | "name" | "state" | "cleanUp" | "lastError"> & { readonly blocked: boolean };
+export type View = Pick<Api.StoredJob, "id" | "name" | "state" | "cleanUp" | "lastError"> & {
+  readonly blocked: boolean;
+};
 
 export interface History {
   readonly ledger: Ledger;
