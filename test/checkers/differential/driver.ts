@@ -248,14 +248,19 @@ export function orderless(command: Verb, reply: Reply): Reply {
   if (command === "OOPEN") return mapItem(reply, 3, sortedItems);
   if (command === "OWATCH") return mapItem(reply, 4, sortedItems);
   if (command === "TURN") return mapItem(reply, 7, withSortedJournal);
+  if (command === "EXPLAIN") return mapItem(reply, 2, shortestScore);
   if (command !== "EXAMINE") return reply;
   const [now = null, lane = null, dedup = null, jobs] = reply as readonly Reply[];
-  // Valkey sometimes prints a fractional score with one digit more than it needs.
-  const exact = (scores: Reply) => (scores as readonly Reply[]).map((score) => score && String(Number(score)));
+  const exact = (scores: Reply) => (scores as readonly Reply[]).map(shortestScore);
   const sorted = (jobs as readonly (readonly Reply[])[]).map((job) =>
     job.map((part, at) => (at === 1 ? [...(part as readonly string[])].sort() : at === 2 ? exact(part) : part)),
   );
   return [now, lane, dedup, sorted];
+}
+
+/** Valkey sometimes prints a fractional score with more digits than it needs. The number is the same. */
+function shortestScore(score: Reply): Reply {
+  return score && String(Number(score));
 }
 
 function mapItem(reply: Reply, index: number, change: (item: Reply) => Reply): Reply {
