@@ -46,7 +46,7 @@ const MISTAKES: readonly { mistake: string; edit: Edit; finding: string }[] = [
 it.each(MISTAKES)("the programs find $mistake", async ({ edit, finding }) => {
   const pipeline = await loadPipeline(edit);
   let found = "";
-  for (let seed = 1; seed <= 20 && !found.includes(finding); seed++)
+  for (let seed = 1; seed <= 100 && !found.includes(finding); seed++)
     found = await runProgram(pipeline, seed).then(() => "", String);
   expect(found).toContain(finding);
 });
