@@ -8,7 +8,7 @@ import { HistoryTables } from "../../../src/features/history/history-tables.ts";
 import { saveSnapshots } from "../../../src/features/history/save-snapshots.ts";
 import { SnapshotCommands } from "../../../src/features/history/snapshot-commands.ts";
 import type { Sql } from "../../../src/features/history/sql.ts";
-import { Archiver, Queue, Worker } from "../../../src/index.ts";
+import { Archiver, acrossQueues, Queue, Worker } from "../../../src/index.ts";
 import { json, withEncryption } from "../../../src/integrations/codec/index.ts";
 import { ClientSql } from "../../../src/runtime/history/client-sql.ts";
 import { readLocation } from "../../../src/runtime/history/history-location.ts";
@@ -542,6 +542,21 @@ export function describeDatabase(open: () => TestDatabase | Promise<TestDatabase
       ]);
       await expect(world.queue.retry(id)).rejects.toMatchObject({ code: "would_lose_work" });
       expect(await world.count()).toBe(2);
+    });
+
+    it("loses a tenant's rows to acrossQueues, also those whose data only implies the tag", async () => {
+      const world = await setup();
+      await world.end("run", { user: 7 }, { tags: ["user:7"] });
+      await world.end("order", { user: 7 });
+      const others = await world.end("run", { user: 8 });
+      await world.archive();
+      const listed = await Array.fromAsync(acrossQueues({ tag: "user:7" }, world.options).jobs());
+      expect(listed).toMatchObject([{ name: "run", state: "completed" }]);
+      const queues = [billing({}, { tags: ({ user }: { user: number }) => [`user:${user}`] })];
+      await acrossQueues({ tag: "user:7" }, { ...world.options, queues }).erase();
+      expect(await world.database.query("SELECT id FROM echomq_history WHERE ending <> 'erased'")).toEqual([
+        { id: others },
+      ]);
     });
 
     it("outlasts obliterate, with the waiting snapshots and the policy", async () => {
