@@ -263,6 +263,8 @@ it.each([
   await world.queue("shop").add("mail", GLOBEX);
   const entry = JSON.stringify({ askedAt: world.clock.now() - ageMs, beatMs: 1000, concurrency: 1, version });
   await world.connection.command(["HSET", new QueueKeys("shop").workers, "old", entry]);
+  const stopped = JSON.stringify({ askedAt: world.clock.now() - 60_000, beatMs: 1000, concurrency: 1, version });
+  await world.connection.command(["HSET", new QueueKeys("shop").workers, "stopped", stopped]);
   const erasure = across(TAG).erase({ force: rest.force });
   if (rest.isRefused)
     expect(await notErased(erasure)).toMatchObject({
