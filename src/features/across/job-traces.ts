@@ -8,7 +8,7 @@
 
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
-import { ALIAS_PREFIX } from "../../protocol/shared-values.ts";
+import { ALIAS_PREFIX, ID_BYTES } from "../../protocol/shared-values.ts";
 import {
   deduplicationKey,
   eventStreamKey,
@@ -33,8 +33,6 @@ export interface TracedJob {
 
 /** Jobs or entries per command. */
 const PAGE = 200;
-
-const ID_LENGTH = 14;
 
 /** An alias goes with its job. A receipt holds only IDs, and keeps a repeated step from adding the job again. */
 const SPARED_NAMES = [ALIAS_PREFIX, "%rq:"];
@@ -76,9 +74,9 @@ export async function eraseNames({ engine, queue }: QueuePlace, jobs: readonly T
     const name = key.slice(prefix.length);
     if (SPARED_NAMES.some((spared) => name.startsWith(spared))) return false;
     const owner = name.slice(0, name.indexOf(SEPARATOR) + SEPARATOR.length);
-    const id = owner.slice(-ID_LENGTH - SEPARATOR.length, -SEPARATOR.length);
+    const id = owner.slice(-ID_BYTES - SEPARATOR.length, -SEPARATOR.length);
     if (byJobId.has(owner) || (ids.has(id) && receiptPrefixes(id).includes(owner))) return true;
-    return ids.has(optionalBytes(await engine.command(["GET", key]))?.slice(0, ID_LENGTH) ?? "");
+    return ids.has(optionalBytes(await engine.command(["GET", key]))?.slice(0, ID_BYTES) ?? "");
   };
   for await (const page of keyPages(engine, prefix)) {
     const verdicts = await readEach(page, isTrace);
@@ -126,7 +124,7 @@ async function eraseStaleEntries(place: QueuePlace, key: Bytes): Promise<void> {
   for (let from: Bytes | undefined = "-"; from !== undefined;) {
     const reply = await place.engine.command(["ZRANGE", key, from, "+", "BYLEX", "LIMIT", "0", String(PAGE)]);
     const entries: Bytes[] = listOf(reply).map(bytesReply);
-    const ids = entries.map((entry) => entry.slice(-ID_LENGTH));
+    const ids = entries.map((entry) => entry.slice(-ID_BYTES));
     const missing = new Set(await missingAmong(place, ids.filter(isValidId)));
     const stale = entries.filter((_, at) => missing.has(ids[at] ?? ""));
     if (stale.length > 0) await place.engine.command(["ZREM", key, ...stale]);
