@@ -4,6 +4,7 @@
  */
 
 import { printable } from "./printable.ts";
+import { temporalKind } from "./temporal-kind.ts";
 import { withoutPasswords } from "./without-passwords.ts";
 
 /** Maximum characters shown. Enough for an ID and most queue names. */
@@ -15,6 +16,7 @@ export function quote(value: unknown): string {
     const text = withoutPasswords(value);
     return printable(JSON.stringify(text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text));
   }
+  if (temporalKind(value) !== undefined) return `the Temporal.${temporalKind(value)} ${quote(String(value))}`;
   if (value instanceof Uint8Array) return `a byte array of length ${value.length}`;
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? "an invalid Date" : "a Date";
   if (typeof value === "bigint") return `${value}n`;

@@ -4,14 +4,14 @@
 
 import { Option } from "commander";
 import { timeMs } from "../../core/support/due-time.ts";
-import { type Duration, durationMs, lacksUnit } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs, lacksUnit } from "../../core/support/duration.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 
 /** Creates an option parser that returns ms. The parser throws EchoMQError `invalid_option`. */
 export function durationOption(flag: string): (text: string) => number {
   return (text) => {
     // Most commands take seconds and the library takes milliseconds, so a bare number is ambiguous here.
-    if (!lacksUnit(text) || Number(text) === 0) return durationMs(text as Duration, flag);
+    if (!lacksUnit(text) || Number(text) === 0) return durationMs(text as DurationInput, flag);
     throw new EchoMQError("invalid_option", `${flag} needs a unit, such as ${Number(text)}ms or ${Number(text)}s.`);
   };
 }

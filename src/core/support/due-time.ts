@@ -1,19 +1,21 @@
 /**
- * Parses the time at which a job is due: a duration from now, a `Date`, or the ISO string that a stored `Date` becomes.
+ * Parses the time at which a job is due: a duration from now, an exact time, or the text that a stored one becomes.
  *
  * `Date.parse` alone would use the system time zone, and read 30 February as March.
  */
 
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { checkedDelayMs, type Duration, MEANT_AS_TIME } from "./duration.ts";
+import { checkedDelayMs, type DurationInput, MEANT_AS_TIME } from "./duration.ts";
+import { type ExactTime, exactMs, temporalAsText } from "./time-values.ts";
+import { unlessThrown } from "./unless-thrown.ts";
 
 /**
- * A duration from now, a `Date`, or an ISO 8601 time with an offset. The compiler checks a literal, and leaves a value
- * of type `string` to the call.
+ * A duration from now, an {@link ExactTime}, or an ISO 8601 time with an offset. The compiler checks a literal, and
+ * leaves a value of type `string` to the call.
  */
 export type DueTime<Text extends string = never> =
-  Duration | Date | `${number}-${number}-${number}T${string}` | (string extends Text ? Text : never);
+  DurationInput | ExactTime | `${number}-${number}-${number}T${string}` | (string extends Text ? Text : never);
 
 /** A checked {@link DueTime}. An absolute time stays absolute, so that the server's clock decides. */
 export interface Due {
@@ -21,42 +23,65 @@ export interface Due {
   readonly ms: number;
 }
 
-/** ISO 8601, also as databases print it: the date, the time and the offset. */
-const ISO = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$/i;
+/** What the text of a date says. */
+export interface IsoTime {
+  /** NaN for a month, time or zone that does not exist. */
+  readonly ms: number;
+  readonly hasTime: boolean;
+  /** Whether the text names an exact time, by `Z`, an offset or a zone. */
+  readonly hasOffset: boolean;
+  /** An offset that is written in digits, as `+01:00`. */
+  readonly offset: string | undefined;
+  /** The zone in brackets, as in the text of a `Temporal.ZonedDateTime`. */
+  readonly zone: string | undefined;
+}
+
+/** ISO 8601, also as databases and Temporal print it: the date, the time, the offset, the zone and the calendar. */
+const ISO =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?(?:\[!?([\w/:+-]+)\])?(?:\[!?u-ca=[a-z\d-]+\])?$/i;
 
 /** @throws EchoMQError `invalid_option`. */
 export function checkedDue(value: DueTime<string>, name: string): Due {
   const atMs = timeMs(value, name);
-  return atMs === undefined ? { mode: "in", ms: checkedDelayMs(value as Duration, name) } : { mode: "at", ms: atMs };
+  return atMs === undefined
+    ? { mode: "in", ms: checkedDelayMs(value as DurationInput, name) }
+    : { mode: "at", ms: atMs };
 }
 
 /**
- * Returns the Unix ms of a `Date`, which may come from another realm, or of a string that is meant as a time. Returns
- * `undefined` for any other value.
+ * Returns the Unix ms of an {@link ExactTime}, or of a string that is meant as a time. Returns `undefined` for any
+ * other value.
  *
  * @throws EchoMQError `invalid_option` for an invalid time, and for one without an offset.
  */
 export function timeMs(value: unknown, name: string): number | undefined {
   const invalid = (problem: string) =>
     new EchoMQError("invalid_option", `${name} ${problem}`, { details: { option: name } });
-  if (typeof value === "string" && MEANT_AS_TIME.test(value)) {
-    const { ms = Number.NaN, hasOffset = false } = readIso(value) ?? {};
-    if (hasOffset && !Number.isNaN(ms) && !hasImpossibleDay(value.trim())) return Math.max(0, ms);
-    throw invalid(`needs a valid time with an offset, such as "2026-03-29T06:00:00Z", not ${quote(value)}`);
+  const exact = exactMs(value);
+  if (exact !== undefined) {
+    if (Number.isSafeInteger(exact)) return Math.max(0, exact);
+    throw invalid("is an invalid Date");
   }
-  if (typeof (value as Partial<Date> | undefined)?.getTime !== "function") return undefined;
-  const ms = (value as Date).getTime();
-  if (Number.isSafeInteger(ms)) return Math.max(0, ms);
-  throw invalid("is an invalid Date");
+  const text = temporalAsText(value);
+  if (typeof text !== "string" || !MEANT_AS_TIME.test(text)) return undefined;
+  const { ms = Number.NaN, hasOffset = false } = readIso(text) ?? {};
+  if (hasOffset && !Number.isNaN(ms) && !hasImpossibleDay(text.trim())) return Math.max(0, ms);
+  throw invalid(`needs a valid time with an offset, such as "2026-03-29T06:00:00Z", not ${quote(value)}`);
 }
 
-/** Reads an ISO date, as UTC if it has no offset. `ms` is NaN for a month or time that is out of range. */
-export function readIso(text: string): { ms: number; hasTime: boolean; hasOffset: boolean } | undefined {
-  const [, day, time, offset] = ISO.exec(text.trim()) ?? [];
+/** Reads an ISO date, as UTC if it has neither an offset nor a zone. Returns `undefined` for other text. */
+export function readIso(text: string): IsoTime | undefined {
+  const [, day, time, offset, zone] = ISO.exec(text.trim()) ?? [];
   if (day === undefined) return undefined;
   const [, hours, minutes = "00"] = /^([+-]\d\d):?(\d\d)?$/.exec(offset ?? "") ?? [];
-  const ms = Date.parse(`${day}T${time ?? "00:00"}${hours === undefined ? "Z" : `${hours}:${minutes}`}`);
-  return { ms, hasTime: time !== undefined, hasOffset: offset !== undefined };
+  const numeric = hours === undefined ? undefined : `${hours}:${minutes}`;
+  const local = `${day}T${time ?? "00:00"}`;
+  // An offset decides even beside a zone, so a stored time does not move or fail when that zone's rules change.
+  const ms =
+    offset === undefined && zone !== undefined
+      ? (unlessThrown(() => Temporal.ZonedDateTime.from(`${local}[${zone}]`).epochMilliseconds) ?? Number.NaN)
+      : Date.parse(local + (numeric ?? "Z"));
+  return { ms, hasTime: time !== undefined, hasOffset: (offset ?? zone) !== undefined, offset: numeric, zone };
 }
 
 /** Whether the text starts with a year, month and day that are not in the calendar. */

@@ -5,7 +5,7 @@
 
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { MS_MAX } from "../../core/support/defaults.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { EVENT_STORAGE_BYTES_MIN } from "../../protocol/shared-values.ts";
@@ -19,7 +19,7 @@ export interface EventKeeping {
   /** Approximate size limit in bytes, 64 KiB to 2^53 - 1. Default 10,000,000. */
   readonly maxBytes?: number;
   /** Age limit, applied at the next event. Default 7 days; 0 for no limit. */
-  readonly maxAge?: Duration;
+  readonly maxAge?: DurationInput;
 }
 
 /** The queue's `events` option. */

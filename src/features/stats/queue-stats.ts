@@ -1,7 +1,7 @@
 /** Reads the statistics that workers have stored, as totals, a time series and a breakdown by job name. */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { metricsMinutesKey } from "../../transition/store/keys.ts";
@@ -15,7 +15,7 @@ import { countersOf, JobCounters, type JobStats } from "./job-counters.ts";
 /** Selects statistics. */
 export interface StatsOptions {
   /** How far to look back, up to 8 days. Default one hour. */
-  readonly last?: Duration | undefined;
+  readonly last?: DurationInput | undefined;
   /** Default `minute` up to 3 hours, which is how long minutes are kept, and `hour` beyond. */
   readonly step?: "minute" | "hour" | undefined;
   /** Counts only jobs of this name. */

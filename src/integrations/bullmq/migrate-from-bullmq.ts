@@ -2,7 +2,7 @@
 
 import type { ConnectionOptions } from "bullmq";
 import type { Logger } from "../../core/engine/ports.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions, checkedLogger, invalidOption } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { reserveKey } from "../../protocol/key.ts";
@@ -24,7 +24,7 @@ export interface MigrationOptions {
   /** Names such as `mail` or `shop:mail`. Those that BullMQ lacks are ignored. Default: all queues of the prefixes. */
   readonly queues?: readonly string[] | undefined;
   /** How long to wait for old workers to stop and their locks to expire. Default: 60 seconds. */
-  readonly workerTimeout?: Duration | undefined;
+  readonly workerTimeout?: DurationInput | undefined;
   /** Stops waiting or copying. The next call continues. */
   readonly signal?: AbortSignal | undefined;
   /** Receives every problem as a warning. */

@@ -4,7 +4,7 @@
 import { onFatalError } from "../../core/engine/fatal-error.ts";
 import type { Clock, Logger } from "../../core/engine/ports.ts";
 import { CLOSE_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
-import { type Duration, durationWithin } from "../../core/support/duration.ts";
+import { type DurationInput, durationWithin } from "../../core/support/duration.ts";
 import { Emitter } from "../../core/support/emitter.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { loggedHeadline } from "../../core/support/logged-error.ts";
@@ -37,7 +37,7 @@ export interface RelayOptions extends DatabaseSchemaOption {
   /** A `pg.Pool`, PGlite, or a database of `better-sqlite3` or `node:sqlite`. Close it after the relay. */
   readonly database: PostgresClient | SqliteDatabase | NodeSqliteDatabase;
   /** How often an idle relay checks the table, up to an hour. Default: 1 s on PostgreSQL, 50 ms on SQLite. */
-  readonly pollInterval?: Duration;
+  readonly pollInterval?: DurationInput;
   /** Holds one connection of a `pg.Pool` for `LISTEN`. Default `true`. */
   readonly listen?: boolean;
   /** Receives warnings for events that have no listener. Default: stderr. */

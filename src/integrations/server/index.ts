@@ -5,7 +5,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -40,7 +40,7 @@ export interface ServerOptions {
   /** Maximum number of clients. Further connections get an error and are closed. Default 10,000. */
   readonly maxClients?: number;
   /** Disconnects clients that are idle for this long, unless subscribed or blocked. Default 0 (never). */
-  readonly idleTimeout?: Duration;
+  readonly idleTimeout?: DurationInput;
   /** Maximum size of a command argument in bytes; default 64 MiB. A whole command may be twice as large. */
   readonly maxArgumentBytes?: number;
 }
@@ -48,7 +48,7 @@ export interface ServerOptions {
 /** Options of {@link RunningServer.close}. */
 export interface ServerCloseOptions {
   /** How long to wait for clients to read pending replies; default 5 s. */
-  readonly timeout?: Duration;
+  readonly timeout?: DurationInput;
 }
 
 /** A running server, returned by {@link createServer}. */

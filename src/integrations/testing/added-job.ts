@@ -1,7 +1,7 @@
 /** The records of added jobs, and their matching against patterns. A failure shows how the closest job differs. */
 
 import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
-import { checkedDelayMs, type Duration } from "../../core/support/duration.ts";
+import { checkedDelayMs, type DurationInput } from "../../core/support/duration.ts";
 import { assertKnownOptions, nearestName } from "../../core/support/option-check.ts";
 import { counted } from "../../features/health/queue-check.ts";
 import { type JobActions, type StoredJob, storedJob } from "../../features/job/job.ts";
@@ -52,7 +52,7 @@ export interface AddedPattern<Data = unknown, Name extends string = string> {
   readonly name?: Name;
   readonly data?: PartOf<Data>;
   /** The delay that the job was added with. */
-  readonly delay?: Duration;
+  readonly delay?: DurationInput;
   readonly id?: string;
   readonly state?: string;
   readonly priority?: number;

@@ -5,7 +5,7 @@
  */
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 
 // The only runtime dependency: an event loop turn, which drains pending microtasks.
 declare const setTimeout: (action: () => void, ms: number) => unknown;
@@ -111,7 +111,7 @@ export class VirtualClock implements Clock {
   }
 
   /** Advances time by ms or a duration such as `"1h"`, firing due timers. Pending work runs before and after each. */
-  async advance(duration: Duration): Promise<void> {
+  async advance(duration: DurationInput): Promise<void> {
     if (typeof duration === "number" && !(duration >= 0 && Number.isFinite(duration))) {
       throw new RangeError(`the clock must advance by 0 ms or more, not by ${duration}; use shift() to go back`);
     }

@@ -1,6 +1,6 @@
 /** Validates the `durability` option. A store that cannot provide it rejects it; it is never ignored. */
 
-import { type Duration, durationWithin } from "../../core/support/duration.ts";
+import { type DurationInput, durationWithin } from "../../core/support/duration.ts";
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { Durability } from "../../storage/valkey/durability/requirement.ts";
@@ -17,7 +17,7 @@ export interface DurabilityOptions {
    */
   readonly claims?: boolean | undefined;
   /** How long to wait for that before the add rejects with `not_durable`, up to an hour. Default 5 s. */
-  readonly timeout?: Duration | undefined;
+  readonly timeout?: DurationInput | undefined;
 }
 
 const REPLICAS_MAX = 1000;

@@ -1,6 +1,6 @@
 /** The `sandbox` option of a worker, and its validation. */
 
-import { type Duration, durationWithin } from "../../core/support/duration.ts";
+import { type DurationInput, durationWithin } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole, invalidOption } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -28,9 +28,9 @@ export interface SandboxOptions {
    */
   readonly heapLimitMb?: number;
   /** Ends a sandbox that has had no job for this long, unless it is the worker's last. Default 30 s. */
-  readonly idleTimeout?: Duration;
+  readonly idleTimeout?: DurationInput;
   /** How long the module may take to load, and a blocked sandbox to start a job with a timeout. Default 1 minute. */
-  readonly startTimeout?: Duration;
+  readonly startTimeout?: DurationInput;
   /** Node.js flags, such as `["--import", "tsx"]`. Default: those of this process. */
   readonly execArgv?: readonly string[];
 }

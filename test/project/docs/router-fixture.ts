@@ -1,7 +1,7 @@
 /** The jobs that the recipe for routing events starts, for which the page has no handlers. */
 
 import type { UntypedQueue } from "../../../src/features/job/definition.ts";
-import type { Duration, Handler } from "../../../src/index.ts";
+import type { DurationInput, Handler } from "../../../src/index.ts";
 
 export interface RouterRecipe {
   readonly accounts: UntypedQueue;
@@ -12,7 +12,7 @@ export interface RouterRecipe {
 /** A job or message that comes twice has another key, so `record` shows it. The drip acts unless it is cancelled. */
 export function accountHandlers(
   record: (key: string, effect: string) => unknown,
-  wait: Duration = "3d",
+  wait: DurationInput = "3d",
 ): Record<string, Handler> {
   const effectOf = (data: unknown, name: string) => `${(data as { user: string }).user}: ${name}`;
   const plain: Handler = ({ id, name, data }) => record(id, effectOf(data, name));

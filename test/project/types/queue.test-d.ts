@@ -3,7 +3,7 @@
  */
 
 import { assertType, describe, expectTypeOf, it } from "vitest";
-import type { Duration } from "../../../src/core/support/duration.ts";
+import type { DurationInput } from "../../../src/core/support/duration.ts";
 import type { AddedJob, StoredJob } from "../../../src/features/job/job.ts";
 import type { JobOptions } from "../../../src/features/job/job-options.ts";
 import type { StandardSchema } from "../../../src/features/payload/schema.ts";
@@ -92,11 +92,11 @@ describe("reading", () => {
 
 describe("options", () => {
   it("accept durations as numbers and as strings with a unit", () => {
-    assertType<Duration[]>([5, "5m", "1.5h", "250ms", "5", "5min"]);
+    assertType<DurationInput[]>([5, "5m", "1.5h", "250ms", "5", "5min"]);
     // @ts-expect-error a unit without a number
-    assertType<Duration>("min");
+    assertType<DurationInput>("min");
     // @ts-expect-error a unit that does not exist
-    assertType<Duration>("5x");
+    assertType<DurationInput>("5x");
   });
 
   it("accept a backoff function for a worker, but not for a job", () => {

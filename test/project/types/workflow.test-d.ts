@@ -3,7 +3,7 @@
 import { expectTypeOf, test } from "vitest";
 import {
   type Context,
-  type Duration,
+  type DurationInput,
   type Handler,
   type Handlers,
   type Limiter,
@@ -87,7 +87,7 @@ test("the step's name or `for` narrows the reply, and only a timeout makes it op
   expectTypeOf(await step.wait(`review-${value<number>()}`, { for: "approve" })).toEqualTypeOf<Approval>();
   expectTypeOf(await step.wait("reject", { for: ["approve"] })).toEqualTypeOf<Approval>();
   expectTypeOf(await step.wait("approve", { timeout: "1d" })).toEqualTypeOf<Approval | undefined>();
-  const timeout = value<Duration | undefined>();
+  const timeout = value<DurationInput | undefined>();
   expectTypeOf(await step.wait("review", { for: "approve", timeout })).toEqualTypeOf<Approval | undefined>();
   const reply = await step.wait("review", { for: ["approve", "reject"] });
   if (reply.name === "approve") expectTypeOf(reply.data.by).toBeString();

@@ -1,7 +1,7 @@
 /** One order on virtual time, which an export moves from one release to another. */
 
 import { onTestFinished } from "vitest";
-import type { Context, Duration, Handler } from "../../../src/index.ts";
+import type { Context, DurationInput, Handler } from "../../../src/index.ts";
 import type { Build } from "./release.ts";
 
 /** Returns a function that has the effect `name`, unless its provider is down. */
@@ -23,7 +23,7 @@ export async function openShop(build: Build, from?: { effects: string[]; now: nu
     if (down.has(name)) throw new Error(`${name} is down`);
     effects.push(name);
   };
-  const pass = (time: Duration) => world.clock.advance(time);
+  const pass = (time: DurationInput) => world.clock.advance(time);
   let worker: { close(): Promise<unknown> } | undefined;
   const stop = () => Promise.all([worker?.close(), pass("1m")]);
   return {

@@ -6,7 +6,7 @@
  */
 
 import { beforeAll, describe, expect, it } from "vitest";
-import type { Duration, Step } from "../../../src/index.ts";
+import type { DurationInput, Step } from "../../../src/index.ts";
 import { type Act, openShop, type Part, type Shop } from "./moving-order.ts";
 import { BUILD_MS_MAX, type Build, currentBuild, releasedBuild } from "./release.ts";
 
@@ -86,7 +86,7 @@ const down =
   (shop) =>
     shop.down.add(name);
 const pass =
-  (time: Duration): Action =>
+  (time: DurationInput): Action =>
   (shop) =>
     shop.pass(time);
 const approve: Action = (shop) => shop.queue.send("o", "approve").then(() => shop.pass("1m"));

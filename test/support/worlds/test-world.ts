@@ -1,7 +1,7 @@
 /** The test world of `echomq/testing`, for tests of the public API on virtual time. It closes when the test ends. */
 
 import { expect, onTestFinished } from "vitest";
-import type { Duration, Handler, JobOptions, QueueOptions, StepInfo, WorkerOptions } from "../../../src/index.ts";
+import type { DurationInput, Handler, JobOptions, QueueOptions, StepInfo, WorkerOptions } from "../../../src/index.ts";
 import {
   checkInvariants,
   createTestWorld,
@@ -66,7 +66,7 @@ export function stepWorld(
  * For handlers that are busy while time passes, for which a test world does not move its clock by itself. `started`
  * lets 10 ms pass, and `finished` the given time first.
  */
-export function timedWorld(time: Duration, ...setup: Parameters<typeof stepWorld>): ReturnType<typeof stepWorld> {
+export function timedWorld(time: DurationInput, ...setup: Parameters<typeof stepWorld>): ReturnType<typeof stepWorld> {
   const base = stepWorld(...setup);
   const finished: typeof base.finished = async (job, state) => {
     await base.world.clock.advance(time);

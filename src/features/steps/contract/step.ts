@@ -1,8 +1,9 @@
 /** The types of `context.step`. */
 
 import type { DueTime } from "../../../core/support/due-time.ts";
-import type { Duration } from "../../../core/support/duration.ts";
+import type { DurationInput } from "../../../core/support/duration.ts";
 import type { Signal } from "../../../core/support/signal.ts";
+import type { ExactTime } from "../../../core/support/time-values.ts";
 import type { FlowJob, FlowNodeLiteral, Returning } from "../../flow/add/flow-literal.ts";
 import type { DefinedQueue, QueueSource } from "../../job/definition.ts";
 import type { JobBackoff } from "../../retry/backoff.ts";
@@ -61,7 +62,7 @@ export interface StepRunOptions<Result = unknown> {
   /** The delay before each retry. */
   readonly backoff?: JobBackoff | undefined;
   /** The time limit of one attempt; 0 for none. */
-  readonly timeout?: Duration | undefined;
+  readonly timeout?: DurationInput | undefined;
 }
 
 /** Options of {@link Step.call}. */
@@ -73,7 +74,7 @@ export interface StepCallOptions<Result = unknown> {
   /** Like the `commit` of {@link Step.run}, once the child has completed. */
   readonly commit?: boolean | undefined;
   /** How long the child may take, or until when. It is then cancelled, and the step throws. Default: no limit. */
-  readonly deadline?: Duration | Date | undefined;
+  readonly deadline?: DurationInput | ExactTime | undefined;
 }
 
 /** Options of {@link Step.send}. */
@@ -99,7 +100,7 @@ export interface StepWaitOptions<Name extends string = string> {
   /** The message names to accept. Default: the step's name. */
   readonly for?: Name | readonly Name[] | undefined;
   /** How long to wait, or until when. Default: no limit. */
-  readonly timeout?: Duration | Date | undefined;
+  readonly timeout?: DurationInput | ExactTime | undefined;
 }
 
 /** A received message. Checking `name` narrows `data`. */

@@ -5,7 +5,8 @@
  * `call` has two because the compiler then ignores its type parameters, so a `WorkflowStep` fits a plain `Step`.
  */
 
-import type { Duration } from "../../../core/support/duration.ts";
+import type { DurationInput } from "../../../core/support/duration.ts";
+import type { ExactTime } from "../../../core/support/time-values.ts";
 import type {
   DataPart,
   DefinedJob,
@@ -47,7 +48,7 @@ export interface WorkflowStep<Data>
   wait<
     Name extends keyof MessagesOf<Data> & string,
     For extends keyof MessagesOf<Data> & string = never,
-    Timeout extends Duration | Date | undefined = undefined,
+    Timeout extends DurationInput | ExactTime | undefined = undefined,
   >(
     name: Name | ([For] extends [never] ? never : string),
     options?: { readonly for?: For | readonly For[]; readonly timeout?: Timeout },

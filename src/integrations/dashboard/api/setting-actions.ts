@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX } from "../../../core/support/defaults.ts";
-import { type Duration, durationMs } from "../../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../../core/support/duration.ts";
 import { durationText } from "../../../core/support/duration-text.ts";
 import { RATE_LIMIT_ALGORITHMS, type Rate, rateArguments } from "../../../core/support/rate.ts";
 import type { Retention } from "../../../features/command/retention-policy.ts";
@@ -31,7 +31,7 @@ const ORDER_LOST = "this concurrency overrides the default order, so the lane's 
 /** In the spelling in which it is read back. */
 const PERIOD = v.pipe(
   DURATION,
-  v.transform((text) => durationText(durationMs(text as Duration, "duration"))),
+  v.transform((text) => durationText(durationMs(text as DurationInput, "duration"))),
 );
 const COUNT = v.message(v.pipe(WHOLE, v.minValue(1)), "Enter a whole number of at least 1, or leave the field empty.");
 const RATE = v.nullable(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Duration, durationMs } from "../../../../src/core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../../../src/core/support/duration.ts";
 import { errorOf } from "../../../support/errors.ts";
 
 describe("durationMs", () => {
@@ -26,7 +26,7 @@ describe("durationMs", () => {
     ["1.1s", 1100],
     ["0.001s", 1],
     ["2147483648ms", 2_147_483_648],
-  ] as [Duration, number][])("reads %s as %d ms", (duration, ms) => {
+  ] as [DurationInput, number][])("reads %s as %d ms", (duration, ms) => {
     expect(durationMs(duration, "delay")).toBe(ms);
   });
 
@@ -56,7 +56,7 @@ describe("durationMs", () => {
     true,
     5n,
   ])("rejects %s and names the option", async (duration) => {
-    const error = await errorOf(() => durationMs(duration as Duration, "delay"));
+    const error = await errorOf(() => durationMs(duration as DurationInput, "delay"));
     expect(error.code).toBe("invalid_option");
     expect(error.message).toContain("delay");
     expect(error.details["option"]).toBe("delay");
@@ -64,5 +64,7 @@ describe("durationMs", () => {
 });
 
 it.each(["2030-01-31T09:00:00Z", "2030-01-31", new Date(0)])("says that %s is a time and not a duration", (time) => {
-  expect(() => durationMs(time as Duration, "deadline")).toThrow(/^deadline must be a duration.* is a point in time/);
+  expect(() => durationMs(time as DurationInput, "deadline")).toThrow(
+    /^deadline must be a duration.* is a point in time/,
+  );
 });

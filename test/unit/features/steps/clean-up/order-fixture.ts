@@ -1,6 +1,6 @@
 /** One order on virtual time, whose code a test can replace between its runs. */
 
-import type { Context, Duration, Handler, JobOptions, Step } from "../../../../../src/index.ts";
+import type { Context, DurationInput, Handler, JobOptions, Step } from "../../../../../src/index.ts";
 import { timedWorld } from "../../../../support/worlds/test-world.ts";
 import { asVersionZero, effectLog } from "../step-functions.ts";
 
@@ -63,7 +63,7 @@ export async function startOrder(first: Code, options: JobOptions = {}) {
       await queue.retry(id, { cleanUp: true });
     },
     /** Lets time pass, and returns the job as stored. */
-    async after(time: Duration) {
+    async after(time: DurationInput) {
       await world.clock.advance(time);
       return (await queue.getJob(id))!;
     },

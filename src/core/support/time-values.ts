@@ -1,0 +1,43 @@
+/**
+ * The objects that options take for a time: a `Date`, and Temporal's values.
+ *
+ * The types describe Temporal's values by their tag, so that our declarations compile in a project whose `lib` lacks
+ * Temporal.
+ */
+
+import { temporalKind } from "../../protocol/temporal-kind.ts";
+
+/** A `Temporal.Duration`. It means the same as its text, so a day has 24 hours. */
+export interface TemporalDuration {
+  readonly [Symbol.toStringTag]: "Temporal.Duration";
+}
+
+/** A `Temporal.Instant` or `Temporal.ZonedDateTime`. */
+export interface TemporalTime {
+  readonly [Symbol.toStringTag]: "Temporal.Instant" | "Temporal.ZonedDateTime";
+  readonly epochMilliseconds: number;
+}
+
+/** A `Temporal.PlainDate` or `Temporal.PlainDateTime`. */
+export interface TemporalLocalTime {
+  readonly [Symbol.toStringTag]: "Temporal.PlainDate" | "Temporal.PlainDateTime";
+}
+
+/** A `Date`, a `Temporal.Instant` or a `Temporal.ZonedDateTime`. */
+export type ExactTime = Date | TemporalTime;
+
+/** Replaces a Temporal value with its ISO 8601 text, which is also what JSON stores. Returns any other value as is. */
+export function temporalAsText<Value>(value: Value): Exclude<Value, TemporalDuration | TemporalTime> | string;
+export function temporalAsText(value: unknown): unknown {
+  return temporalKind(value) === undefined ? value : String(value);
+}
+
+/**
+ * The Unix ms of an {@link ExactTime} from any realm, which are NaN for an invalid `Date`. Returns `undefined` for any
+ * other value.
+ */
+export function exactMs(value: unknown): number | undefined {
+  if (typeof value !== "object" || value === null) return undefined;
+  if (temporalKind(value) !== undefined) return (value as Partial<TemporalTime>).epochMilliseconds;
+  return typeof (value as Partial<Date>).getTime === "function" ? (value as Date).getTime() : undefined;
+}
