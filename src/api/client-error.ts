@@ -6,8 +6,10 @@
  */
 
 import { ENDING_MARK, MASKED_ERROR_NAME } from "../core/support/error-text.ts";
+import { isRejection } from "../core/support/rejection.ts";
 import { type JobError, parseJobError } from "../features/job/job-error.ts";
 import { UNREADABLE_TEXT } from "../features/payload/stored-texts.ts";
+import { isSuppressed } from "../protocol/inner-errors.ts";
 import { CLEAN_UP_FAILED_PREFIX } from "../protocol/shared-values.ts";
 
 const FIXED_TEXTS = {
@@ -31,8 +33,13 @@ function endingOf(stored: string): string {
   return at < 0 ? "" : stored.slice(at + ENDING_MARK.length);
 }
 
-/** Only a step passes its cause on. The cause of any other error was not what the handler decided to report. */
-function publicMessage({ name, message, code, cause, extendsUnrecoverable }: JobError): string | undefined {
-  if (name === "UnrecoverableError" || extendsUnrecoverable === true || name === MASKED_ERROR_NAME) return message;
+/**
+ * Only a step and `using` pass their errors on. The cause of any other error was not what the handler decided to
+ * report.
+ */
+function publicMessage(error: JobError): string | undefined {
+  const { name, message, code, cause, errors } = error;
+  if (isSuppressed(error)) return errors.map(publicMessage).find((text) => text !== undefined);
+  if (isRejection(error) || name === MASKED_ERROR_NAME) return message;
   return name === "EchoMQError" && code === "step_failed" && cause !== undefined ? publicMessage(cause) : undefined;
 }

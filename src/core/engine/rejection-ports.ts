@@ -5,6 +5,7 @@
  * await later. Those are native promises, which cannot be marked as handled, and Node.js would end the process.
  */
 
+import { errorsIn } from "../../protocol/inner-errors.ts";
 import type { Ports } from "./ports.ts";
 
 type Listener = (reason: unknown) => void;
@@ -25,7 +26,7 @@ const tolerated = new Set<unknown>();
 const others: Error[] = [];
 
 function isTolerated(reason: unknown): boolean {
-  return tolerated.has(reason) || tolerated.has((reason as { cause?: unknown } | undefined)?.cause);
+  return errorsIn(reason).some((error) => tolerated.has(error));
 }
 
 /** Keeps `error` from ending the process as an unhandled rejection during this turn of the event loop. */

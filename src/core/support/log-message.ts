@@ -5,10 +5,11 @@
  * the message reaches every log, so the error's text goes there too.
  */
 
+import { innermostCause } from "../../protocol/inner-errors.ts";
 import { printable } from "../../protocol/printable.ts";
 import { withoutPasswords } from "../../protocol/without-passwords.ts";
 import { headlineOf } from "./error-headline.ts";
-import { errorText, innermostCause } from "./error-text.ts";
+import { errorText } from "./error-text.ts";
 import { loggedError, loggedHeadline } from "./logged-error.ts";
 
 /** pino and `console` would replace `%d` in a quoted URL with the fields, and winston would drop them. */

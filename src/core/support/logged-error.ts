@@ -7,18 +7,11 @@
 
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { innerErrors, innermostCause } from "../../protocol/inner-errors.ts";
+import { memberOf } from "../../protocol/member-of.ts";
 import { withoutRejectedValues } from "../../protocol/mismatch-text.ts";
 import { headlineOf } from "./error-headline.ts";
-import {
-  aggregated,
-  cut,
-  innermostCause,
-  keysOf,
-  MESSAGE_CHARACTERS_MAX,
-  memberOf,
-  stackLines,
-  stackOf,
-} from "./error-text.ts";
+import { cut, keysOf, MESSAGE_CHARACTERS_MAX, stackLines, stackOf } from "./error-text.ts";
 
 /** Limits on the levels of causes and details, and on all objects together. */
 const DEPTH_MAX = 5;
@@ -34,8 +27,9 @@ const STORED_OBJECT = /(?<=^|: |threw |caused by |includes )(?:\{"|\[[{["]|\[(?:
 const FRAME = /^[ |]+at /;
 
 /**
- * Copies an error's name, message, stack, code, numbers, cause and aggregated errors. An `EchoMQError` also keeps its
- * class and details. Any other object becomes a short description. Never throws.
+ * Copies an error's name, message, stack, code, numbers and inner errors. An `EchoMQError` also keeps its class and
+ * details. The parts of a `SuppressedError` become `errors`, which loggers know. Any other object becomes a short
+ * description. Never throws.
  */
 export function loggedError(thrown: unknown, seen = new Set<unknown>(), depth = 0): unknown {
   if (typeof thrown === "function") return "a function";
@@ -47,15 +41,16 @@ export function loggedError(thrown: unknown, seen = new Set<unknown>(), depth = 
     const error = withoutRejectedValues(thrown) as object;
     const message = memberOf(error, "message");
     if (typeof message !== "string") return describeObject(error);
-    const copy = copyOf(error, message);
-    const inner = (values: unknown[]) =>
+    const { cause: next, members, group } = innerErrors(error);
+    const copy = copyOf(error, message, group !== undefined);
+    const inner = (values: readonly unknown[]) =>
       values.flatMap((value) =>
         seen.has(value) || seen.size >= OBJECTS_MAX ? [] : [loggedError(value, seen, depth + 1)],
       );
     // The last level goes to the innermost cause, which says the most.
-    const cause = depth + 1 === DEPTH_MAX ? innermostCause(error) : memberOf(error, "cause");
+    const cause = next !== undefined && depth + 1 === DEPTH_MAX ? innermostCause(error) : next;
     if (cause !== undefined && depth < DEPTH_MAX) for (const each of inner([cause])) hide(copy, "cause", each);
-    if (copy instanceof AggregateError && depth <= DEPTH_MAX) copy.errors = inner(aggregated(error));
+    if (copy instanceof AggregateError && depth <= DEPTH_MAX) copy.errors = inner(members);
     if (!isEchoMQError(error)) return copy;
     // The details of a schema mismatch are hidden from printing, and stay so.
     if (!Object.keys(error).includes("details")) return hide(copy, "details", error.details);
@@ -85,7 +80,7 @@ export function withoutObjects(text: string): string {
 }
 
 /** Copies the parts of an error that hold no other value. */
-function copyOf(error: object, whole: string): Error {
+function copyOf(error: object, whole: string, isGroup: boolean): Error {
   const [name, code] = ["name", "code"].map((key) => {
     const value = memberOf(error, key);
     return typeof value === "string" ? value.slice(0, NAME_CHARACTERS_MAX) : Number.isFinite(value) ? value : undefined;
@@ -94,7 +89,7 @@ function copyOf(error: object, whole: string): Error {
   const frames = stackLines(error, FRAMES_MAX);
   const short = cut(whole, MESSAGE_CHARACTERS_MAX);
   const message = name === "EchoMQError" || frames === "" ? withoutObjects(short) : short;
-  let copy = isAggregate(error) ? new AggregateError([], message) : new Error(message);
+  let copy = isGroup ? new AggregateError([], message) : new Error(message);
   if (isEchoMQError(error)) {
     copy = Object.assign(new EchoMQError("internal", message), { retryable: error.retryable });
     Object.setPrototypeOf(copy, Object.getPrototypeOf(error) as object);
@@ -108,12 +103,6 @@ function copyOf(error: object, whole: string): Error {
     .map((key) => [key, memberOf(error, key)] as const)
     .filter(([, value]) => typeof value === "number");
   return Object.assign(copy, Object.fromEntries(numbers), code !== undefined && { code });
-}
-
-/** Validators and API clients also have `errors`, with the rejected values. The built-in class hides its own. */
-function isAggregate(error: object): boolean {
-  const isHidden = Object.getOwnPropertyDescriptor(error, "errors")?.enumerable === false;
-  return isHidden || memberOf(error, "name") === "AggregateError";
 }
 
 function loggedDetail(detail: unknown, seen: Set<unknown>, depth: number): unknown {

@@ -1,7 +1,7 @@
 /** Tells the errors that are worth reporting from those that only control a job. */
 
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { findError, isInterruption } from "../steps/defining.ts";
+import { findStop, isInterruption } from "../steps/defining.ts";
 
 /**
  * Whether a run that threw this has failed. It is `false` for a snooze, a rate limit, a requeue, a wait for children, a
@@ -12,5 +12,5 @@ import { findError, isInterruption } from "../steps/defining.ts";
  */
 export function isFailure(error: unknown): boolean {
   if (isEchoMQError(error, "clean_up_failed")) return true;
-  return !isInterruption(error) && findError(error, ["cancelled", "lease_lost"]) === undefined;
+  return !isInterruption(error) && findStop(error, ["cancelled", "lease_lost"]) === undefined;
 }

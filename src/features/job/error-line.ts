@@ -5,6 +5,7 @@
 
 import { headlineOf } from "../../core/support/error-headline.ts";
 import { ENDING_MARK } from "../../core/support/error-text.ts";
+import { isSuppressed } from "../../protocol/inner-errors.ts";
 import { type JobError, parseJobError } from "./job-error.ts";
 
 /** Returns the headline of the innermost cause, or `undefined` if there is none or the error's own has its message. */
@@ -19,8 +20,8 @@ export function innermostHeadline(text: string): string | undefined {
 }
 
 /** A refused connection to a host with several addresses is an `AggregateError` without a message. */
-function innerOf({ cause, message, errors }: JobError): JobError | undefined {
-  return cause ?? (message === "" ? errors[0] : undefined);
+function innerOf(error: JobError): JobError | undefined {
+  return error.cause ?? (error.message === "" || isSuppressed(error) ? error.errors[0] : undefined);
 }
 
 /** Appends a cause to a headline. */

@@ -1,7 +1,9 @@
 /** Parses the text that support/error-text.ts writes. Any other text becomes the message. */
 
 import { ERROR_MARKS, REJECTION_MEMBER } from "../../core/support/error-text.ts";
+import { isRejection } from "../../core/support/rejection.ts";
 import { unlessThrown } from "../../core/support/unless-thrown.ts";
+import { errorsIn } from "../../protocol/inner-errors.ts";
 
 /** A stored error. */
 export interface JobError {
@@ -12,7 +14,7 @@ export interface JobError {
   /** Stack frames, each starting with `at`. */
   readonly stack: string[];
   readonly cause: JobError | undefined;
-  /** The members of an `AggregateError`. */
+  /** The members of an `AggregateError`, or the parts of a `SuppressedError` in the order in which they were thrown. */
   readonly errors: JobError[];
   /** Set for a subclass of `UnrecoverableError` that has its own name. */
   readonly extendsUnrecoverable?: true | undefined;
@@ -48,9 +50,8 @@ export function parseJobError(text: string, depth = 0): JobError {
 }
 
 /** Whether an error, or one that it wraps, is an `UnrecoverableError`. */
-export function hasRejection({ name, extendsUnrecoverable, cause, errors }: JobError): boolean {
-  const inner = cause === undefined ? errors : [cause, ...errors];
-  return name === "UnrecoverableError" || extendsUnrecoverable === true || inner.some(hasRejection);
+export function hasRejection(error: JobError): boolean {
+  return errorsIn(error).some(isRejection);
 }
 
 function parseCode(json: string): JobError["code"] {

@@ -8,6 +8,7 @@
 
 import { unlessThrown } from "../../core/support/unless-thrown.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { errorsIn } from "../../protocol/inner-errors.ts";
 import { StoredTexts } from "../payload/stored-texts.ts";
 import { parseJobError } from "./job-error.ts";
 
@@ -56,14 +57,14 @@ export class QuotedErrors extends StoredTexts {
 
   #note(stored: string, error: ErrorTree): void {
     const writer = this.#keys.writerLike(stored);
-    if (writer !== undefined) for (const part of partsOf(error)) this.#secrets.set(part, writer);
+    if (writer === undefined) return;
+    for (const part of (errorsIn(error) as ErrorTree[]).flatMap(partsOf)) this.#secrets.set(part, writer);
   }
 }
 
-/** Returns the parts by which the messages of an error and its causes are recognised. */
-function partsOf({ name = "", message = "", code, cause, errors = [] }: ErrorTree): Bytes[] {
+/** Returns the parts by which an error's message is recognised. */
+function partsOf({ name = "", message = "", code }: ErrorTree): Bytes[] {
   const all = (message || String(code ?? name)).split(BREAKS).map((part) => bytesOf(part).slice(0, PART_BYTES_MAX));
   const least = Math.min(PART_BYTES_MIN, Math.max(1, ...all.map(({ length }) => length)));
-  const inner = cause === undefined ? errors : [cause, ...errors];
-  return [...all.filter(({ length }) => length >= least), ...inner.flatMap(partsOf)];
+  return all.filter(({ length }) => length >= least);
 }

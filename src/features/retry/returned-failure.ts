@@ -5,11 +5,11 @@
  * it on purpose, as in `catch (error) { return error }`. Such an error is therefore never a reason to run undos.
  */
 
-import { memberOf } from "../../core/support/error-text.ts";
 import { isCausedBy } from "../../core/support/server-trouble.ts";
 import { isThenable } from "../../core/support/thenable.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { memberOf } from "../../protocol/member-of.ts";
 import { controlOf } from "./control-error.ts";
 
 const FAILING_STATUS_MIN = 400;

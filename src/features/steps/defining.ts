@@ -23,7 +23,7 @@ export type { WorkflowStep } from "./contract/workflow-step.ts";
 export { RunningStep } from "./execution/running-step.ts";
 export { messageRulesOf } from "./host/outgoing.ts";
 export type { StepHandler } from "./host/step-handler.ts";
-export { findError, isInterruption } from "./journal/step-errors.ts";
+export { findStop, isInterruption } from "./journal/step-errors.ts";
 export type { IfWorkflow, MessageData, MessageName, Workflow, WorkflowTag } from "./messages/workflow-types.ts";
 export { handlerSteps } from "./methods/handler-steps.ts";
 export type { Ending } from "./state/step-call.ts";

@@ -4,6 +4,7 @@ import { cut, errorText, keysOf, stackOf } from "../../core/support/error-text.t
 import { type Control, controlOf, restoreControl } from "../../features/retry/control-error.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { innerErrors } from "../../protocol/inner-errors.ts";
 
 /** A thrown value that can always be cloned. */
 export type PackedError =
@@ -19,9 +20,8 @@ export type PackedError =
       readonly errors: readonly PackedError[] | undefined;
     };
 
-/** Bounds on causes and aggregated errors, which also end cycles. */
+/** Bounds on inner errors, which also end cycles. */
 const DEPTH_MAX = 5;
-const MEMBERS_MAX = 10;
 const ERRORS_MAX = 1000;
 
 /** How many levels of a property are searched for parts that can be cloned, such as `response.headers.date`. */
@@ -39,6 +39,8 @@ interface Room {
   errors: number;
 }
 
+const MEMBER_KEYS = ["errors", "error", "suppressed"];
+
 const BUILT_IN = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, EvalError];
 
 /** Never throws. Properties that are too large or cannot be cloned become `undefined`. */
@@ -47,17 +49,19 @@ export function packError(error: unknown, depth = 0, room: Room = { left: SIZE_M
     if (!(error instanceof Error)) return { thrown: reserve(error, room) ? structuredClone(error) : errorText(error) };
     if (depth > DEPTH_MAX || room.errors-- <= 0) return { thrown: causeText(error) };
     const nested = (inner: unknown) => packError(inner, depth + 1, room);
+    const { cause, members, group } = innerErrors(error);
     return {
       ...structuredClone({
         name: error.name,
         message: typeof error.message === "string" ? cut(error.message, SIZE_MAX) : "",
         stack: stackOf(error) || undefined,
       }),
-      fields: clonedFields(error, FIELD_DEPTH_MAX, room),
+      // A polyfill or a journal leaves the members enumerable, and their clones would replace the rebuilt ones.
+      fields: clonedFields(error, FIELD_DEPTH_MAX, room, group === undefined ? [] : MEMBER_KEYS),
       isEchoMQ: isEchoMQError(error),
       control: controlOf(error),
-      cause: error.cause === undefined ? undefined : nested(error.cause),
-      errors: error instanceof AggregateError ? error.errors.slice(0, MEMBERS_MAX).map(nested) : undefined,
+      cause: cause === undefined ? undefined : nested(cause),
+      errors: group === undefined ? undefined : members.map(nested),
     };
   } catch {
     return { thrown: causeText(error) };
@@ -68,18 +72,31 @@ export function packError(error: unknown, depth = 0, room: Room = { left: SIZE_M
 export function unpackError(packed: PackedError): unknown {
   if ("thrown" in packed) return packed.thrown;
   const { name, message, stack, fields, isEchoMQ, control, cause, errors } = packed;
+  const members = errors?.map(unpackError);
   let error: Error;
   // The real code is among the fields.
   if (isEchoMQ) error = new EchoMQError("internal", message);
-  else if (errors !== undefined) error = new AggregateError(errors.map(unpackError), message);
-  else error = new (BUILT_IN.find((type) => type.name === name) ?? Error)(message);
+  else if (members === undefined) error = new (BUILT_IN.find((type) => type.name === name) ?? Error)(message);
+  else if (name === "SuppressedError") error = suppressedError(members, message);
+  else error = new AggregateError(members, message);
   Object.assign(error, fields, { name, stack }, cause === undefined ? {} : { cause: unpackError(cause) });
   if (control !== undefined) restoreControl(error, control);
   return error;
 }
 
+/** Nests the parts as `using` does. */
+function suppressedError(parts: readonly unknown[], message: string): Error {
+  const earlier = parts.length > 2 ? suppressedError(parts.slice(0, -1), message) : parts[0];
+  return new SuppressedError(parts.at(-1), earlier, message);
+}
+
 /** HTTP clients put functions and sockets beside the status, so one such member must not lose the others. */
-function clonedFields(object: object, depth: number, room: Room): Record<string, unknown> {
+function clonedFields(
+  object: object,
+  depth: number,
+  room: Room,
+  omitted: readonly string[] = [],
+): Record<string, unknown> {
   const cloned = (key: string) => {
     let value: unknown;
     try {
@@ -91,7 +108,11 @@ function clonedFields(object: object, depth: number, room: Room): Record<string,
     const hasParts = depth > 0 && typeof value === "object" && value !== null;
     return hasParts ? clonedFields(value as object, depth - 1, room) : undefined;
   };
-  return Object.fromEntries(keysOf(object).map((key) => [key, cloned(key)]));
+  return Object.fromEntries(
+    keysOf(object)
+      .filter((key) => !omitted.includes(key))
+      .map((key) => [key, cloned(key)]),
+  );
 }
 
 /** Takes a value's size from `room`, or returns false if it does not fit. */

@@ -82,7 +82,7 @@ export const FAULTS = {
     ["features/payload/stored-texts.ts", 'this.#writer === undefined || text === ""', "true"],
   ],
   "HTTP callers get any error's message": [
-    ["api/client-error.ts", 'if (name === "UnrecoverableError" ||', "if (true ||"],
+    ["api/client-error.ts", 'if (isRejection(error) ||', "if (true ||"],
   ],
 
   // Full servers.

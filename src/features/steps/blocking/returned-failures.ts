@@ -6,9 +6,11 @@
  * has something to undo, it blocks the job as an error that needs a deploy does.
  */
 
-import { isRejection } from "../../../core/support/error-text.ts";
+import { isRejection } from "../../../core/support/rejection.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { errorsIn } from "../../../protocol/inner-errors.ts";
+import { memberOf } from "../../../protocol/member-of.ts";
 import { wasReturned } from "../../retry/returned-failure.ts";
 import type { StepJournal } from "../journal/journal.ts";
 import type { StepEntry, StepError } from "../journal/step-entry.ts";
@@ -43,12 +45,12 @@ export function outlivesReturned(journal: StepJournal): boolean {
  * rejected because of a lost part counts too.
  */
 export function diedOfReturned(error: StepError | undefined): boolean {
-  if (error !== undefined && isRejection(restoredError(error))) return wrapsLoss(error.cause);
+  if (isRejection(error)) return wrapsLoss(error);
   return (error?.code === "returned_failure" || error?.code === "step_failed") && wasReturned(restoredError(error));
 }
 
 function wrapsLoss(error: StepError | undefined): boolean {
-  return error !== undefined && (error.code === "value_lost" || wrapsLoss(error.cause));
+  return errorsIn(error).some((inner) => inner !== error && memberOf(inner, "code") === "value_lost");
 }
 
 function wouldUndoBesides(journal: StepJournal, isLeftOut: (name: string, entry: StepEntry) => boolean): boolean {

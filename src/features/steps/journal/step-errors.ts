@@ -2,12 +2,15 @@
  * The errors of steps. A failure is thrown as it was stored, so that the first run and a replay take the same branch.
  */
 
-import { errorBytes, innermostCause, isRejection } from "../../../core/support/error-text.ts";
+import { errorBytes } from "../../../core/support/error-text.ts";
 import { withoutObjects } from "../../../core/support/logged-error.ts";
+import { decidingErrors, isRejection } from "../../../core/support/rejection.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import { unlessThrown } from "../../../core/support/unless-thrown.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { innerErrors, innermostCause } from "../../../protocol/inner-errors.ts";
 import { mismatchText } from "../../../protocol/mismatch-text.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { type JobError, parseJobError } from "../../job/job-error.ts";
@@ -25,9 +28,6 @@ const NAME_CHARACTERS_MAX = 100;
 
 /** Tells the journal's own limit from a `step_limit` that a function or a child threw. */
 const LIMIT_ERROR_NAME = "JournalLimit";
-
-/** How many levels of `cause` are searched, which also ends a cycle. */
-const CAUSE_DEPTH_MAX = 5;
 
 /** Copies as much of a thrown value as a job's own error would keep, including its causes. Never throws. */
 export function storedError(thrown: unknown): StepError {
@@ -91,8 +91,7 @@ export function failedEntry<Entry extends FallibleEntry>(entry: Entry, finishedA
 
 /** Whether the latest failure of a step is an `UnrecoverableError`. */
 export function wasRejected({ failures }: StepEntry): boolean {
-  const error = failures?.at(-1)?.error;
-  return error?.name === "UnrecoverableError" || error?.extendsUnrecoverable === true;
+  return isRejection(failures?.at(-1)?.error);
 }
 
 /** The error that a failed step throws. */
@@ -169,7 +168,7 @@ export function invalidStep(step: string, problem: string): EchoMQError {
   return new EchoMQError("invalid_step", `Step ${quote(step)} ${problem}`, { details: { step } });
 }
 
-/** Finds, in a thrown value or its causes, a step error that every replay would throw again. Never throws. */
+/** Finds, in a thrown value, a step error that every replay would throw again. Never throws. */
 export function finalStepError(thrown: unknown): EchoMQError | undefined {
   const error = findError(thrown, ["step_failed", "step_limit", "invalid_step", "folder_damaged", "returned_failure"]);
   // A step's error that the handler has caught and returned has not escaped. One that awaits a deploy ends nothing.
@@ -183,18 +182,20 @@ export function isDecision(thrown: unknown): boolean {
   return controlOf(thrown)?.kind === "unrecoverable" || finalStepError(thrown)?.code === "step_failed";
 }
 
-/** Finds an error with one of the codes in a thrown value or its causes. Never throws. */
-export function findError(thrown: unknown, codes: readonly string[]): EchoMQError | undefined {
-  let error = thrown;
-  try {
-    for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
-      if (isEchoMQError(error) && codes.includes(error.code)) return error;
-      // Its cause only explains why the handler has given up.
-      if (isRejection(error)) return undefined;
-      error = error instanceof AggregateError ? error.errors.at(0) : error.cause;
-    }
-  } catch {
-    // A handler may throw an object whose getters throw. That is an ordinary failure.
-  }
-  return undefined;
+/**
+ * Finds the error with which a run was stopped, such as `cancelled`, in a thrown value. It does not count if a resource
+ * then failed to close for another reason: that clean-up has failed, as after an error in `finally`. Never throws.
+ */
+export function findStop(thrown: unknown, codes: readonly string[]): EchoMQError | undefined {
+  const parts = decidingErrors(thrown)
+    .map(innerErrors)
+    .flatMap(({ group, members }) => (group === "suppressed" ? members : []));
+  return parts.every((part) => findError(part, codes) !== undefined) ? findError(thrown, codes) : undefined;
+}
+
+function findError(thrown: unknown, codes: readonly string[]): EchoMQError | undefined {
+  // A handler may throw an object whose getters throw. That is an ordinary failure.
+  return decidingErrors(thrown).find(
+    (error): error is EchoMQError => unlessThrown(() => isEchoMQError(error) && codes.includes(error.code)) === true,
+  );
 }

@@ -78,6 +78,25 @@ describe("a thrown value", () => {
       members.slice(0, 10).map(String),
     ]);
   });
+
+  it("keeps every part of a SuppressedError, and what it means for the job", () => {
+    const first = new SuppressedError(new RangeError("unlock failed"), new UnrecoverableError("declined"));
+    const copy = copied(new SuppressedError(new TypeError("rollback failed"), first));
+    expect([copy.constructor, controlOf(copy)]).toEqual([SuppressedError, { kind: "unrecoverable" }]);
+    expect([copy.suppressed.suppressed, copy.suppressed.error, copy.error].map(String)).toEqual([
+      "UnrecoverableError: declined",
+      "RangeError: unlock failed",
+      "TypeError: rollback failed",
+    ]);
+  });
+
+  it("keeps the parts of a compiler's SuppressedError", () => {
+    const parts = { error: "rollback failed", suppressed: Object.assign(new Error("deadlock"), { code: "40P01" }) };
+    expect(copied(Object.assign(new Error(), { name: "SuppressedError", ...parts }))).toMatchObject({
+      error: "rollback failed",
+      suppressed: { code: "40P01" },
+    });
+  });
 });
 
 it.each([
