@@ -81,5 +81,9 @@ export async function copyQueues(
 ): Promise<ImportReport> {
   const { onProgress, ...rest } = options;
   const chunks = exportQueues({ ...rest, connection: from });
-  return await importQueues(chunks, { connection: to, ...(onProgress === undefined ? {} : { onProgress }) });
+  return await importQueues(chunks, {
+    connection: to,
+    signal: rest.signal,
+    ...(onProgress === undefined ? {} : { onProgress }),
+  });
 }

@@ -9,6 +9,7 @@ import { ifDenied } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger, Ports } from "../../core/engine/ports.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
+import { type AbortOptions, signalOf, unlessAborted } from "../../core/support/abort.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { awaitingJobId } from "../../core/support/handler-tracker.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
@@ -38,7 +39,7 @@ import { type TenantFilter, whileAllHalted, wholeLanesOf } from "./tenant.ts";
 import { TenantSearch } from "./tenant-search.ts";
 
 /** Options of `erase`. */
-export interface EraseOptions {
+export interface EraseOptions extends AbortOptions {
   /**
    * How long to wait for handlers to stop and undos to run, once it has cancelled them all. Default: 30 s. In a step,
    * whose worker may be needed for them, it is 0 without `force`. It is also 0 in a test world.
@@ -68,10 +69,11 @@ export async function eraseTenant(
   filters: readonly TenantFilter[],
   options: EraseOptions,
 ): Promise<Erasure> {
-  assertKnownOptions(options, { owner: "erase", known: ["timeout", "force"] });
+  assertKnownOptions(options, { owner: "erase", known: ["timeout", "force", "signal"] });
   const { force = false, timeout } = options;
   assertBoolean(force, "force");
   const givenMs = timeout === undefined ? undefined : durationMs(timeout, "timeout");
+  const signal = signalOf(options);
   const done: Erasure = { jobs: 0, pastJobs: 0, schedulers: 0, givenUp: [], notRun: [], forcedCount: 0 };
   const queues = await listQueues();
   const source = queues[0]?.[CONTEXT];
@@ -83,14 +85,14 @@ export async function eraseTenant(
   const callerId = stepKey?.split(":")[0] ?? awaitingJobId();
   if (!force) await refuseOldWorkers(queues, done);
   const spared = new Set((await findCaller(engine, queues, callerId)).map(keyOf));
-  const erasure = new TenantErasure({ ports: engine.ports, logger, listQueues, filters, spared, done });
+  const erasure = new TenantErasure({ ports: engine.ports, logger, listQueues, filters, spared, done, signal });
   const unchecked = await erasure.run({ force, timeoutMs: givenMs ?? (mayWait ? TIMEOUT_MS_DEFAULT : 0) });
   for (const queue of queues) for (const lane of wholeLanesOf(filters)) await resetLane(queue, lane);
   if (unchecked.length > 0) throw notErasedError(done, { left: [], leftCount: 0, unchecked });
   return done;
 }
 
-interface ErasureParts extends Pick<PassContext, "spared" | "done"> {
+interface ErasureParts extends Pick<PassContext, "spared" | "done">, AbortOptions {
   readonly ports: Ports;
   readonly logger: Logger;
   readonly listQueues: QueueList;
@@ -120,6 +122,7 @@ class TenantErasure implements PassContext {
   /** Returns the queues that it could not check completely. */
   async run({ force, timeoutMs }: { readonly force: boolean; readonly timeoutMs: number }): Promise<string[]> {
     await this.#openSearches();
+    this.#parts.signal?.throwIfAborted();
     await this.#removeSchedulers();
     // Later searches hold nothing back, because the undos have to run.
     let isEmpty = await whileAllHalted(this.#searches, () => this.#search());
@@ -178,6 +181,7 @@ class TenantErasure implements PassContext {
 
   /** Starts the next pass, with the jobs that the last one has left. */
   async #revisit(): Promise<ErasurePass> {
+    this.#parts.signal?.throwIfAborted();
     const earlier = this.#pass;
     this.#pass = new ErasurePass(this, { isForced: this.#isForced, earlier });
     await this.#pass.visit([...earlier.held.values()]);
@@ -190,7 +194,7 @@ class TenantErasure implements PassContext {
     const { ports } = this.#parts;
     const leftMs = () => endsAt - timerTime(ports.clock);
     for (let ms = POLL_MS.first; this.#pass.mayProgress && leftMs() > 0; ms = Math.min(ms * 2, POLL_MS.max)) {
-      await sleep(ports.clock, Math.min(ms, leftMs()));
+      await unlessAborted(sleep(ports.clock, Math.min(ms, leftMs())), this.#parts.signal);
       await this.#revisit();
     }
     for (let turn = 0; turn < TEST_TURNS && this.#pass.mayProgress && !canStall(ports.clock); turn++)
@@ -207,6 +211,7 @@ class TenantErasure implements PassContext {
     for (const search of this.#searches) {
       const place = search.source;
       for await (const page of search.jobs()) {
+        this.#parts.signal?.throwIfAborted();
         const found = page.filter(({ id }) => !this.spared.has(keyOf({ id, queueName: place.queue })));
         isEmpty &&= found.length === 0;
         const plain = found.filter(({ isPlain }) => isPlain);
@@ -223,7 +228,7 @@ class TenantErasure implements PassContext {
     await this.#removeSchedulers();
     for (const search of this.#searches) {
       const place = search.source;
-      const rows = await RowErasure.open(place);
+      const rows = await RowErasure.open(place, this.#parts.signal);
       for await (const endings of rows === undefined ? [] : search.endings(rows)) {
         const missing = new Set(await missingAmong(place, endings.map(idOf)));
         // The next search finds such a job if it is still the tenant's.

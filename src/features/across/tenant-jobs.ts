@@ -1,5 +1,7 @@
 /** Lists, pauses, cancels and erases one tenant's jobs in several open queues. No action is atomic. */
 
+import { untilAborted } from "../../core/support/abort.ts";
+import type { SignalLike } from "../../core/support/signal.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { badOption } from "../admin/list-key.ts";
 import { readEach } from "../command/job-place.ts";
@@ -66,12 +68,16 @@ export class TenantJobs {
     return { ...page, cursor: page.cursor === undefined ? next : `${at}:${page.cursor}` };
   }
 
-  async *jobs(filter: TenantJobFilter = {}): AsyncGenerator<TenantJob, void> {
+  async *jobs(filter: TenantJobFilter = {}, signal?: SignalLike): AsyncGenerator<TenantJob, void> {
     checkNarrowing(filter);
     for (const queue of this.#queues) {
       const listed = new IdSet();
-      for await (const page of this.#pages(queue, filter))
-        for (const job of page) if (listed.add(job.id)) yield { ...job, queueName: queue.name };
+      for await (const page of untilAborted(this.#pages(queue, filter), signal)) {
+        for (const job of page) {
+          signal?.throwIfAborted();
+          if (listed.add(job.id)) yield { ...job, queueName: queue.name };
+        }
+      }
     }
   }
 
@@ -94,7 +100,7 @@ export class TenantJobs {
   }
 
   /** Halts all queues first. Otherwise the end of a job in one could start its parent in the next. */
-  async cancel(reason = ""): Promise<TenantCancellation> {
+  async cancel(reason = "", signal?: SignalLike): Promise<TenantCancellation> {
     const parts = this.#parts();
     const total = { cancelled: 0, spared: 0, unchecked: 0 };
     await whileAllHalted(parts, async () => {
@@ -102,12 +108,12 @@ export class TenantJobs {
       for (const { source, filter } of parts) {
         const parents = { ...filter, state: "awaiting_children" } as const;
         const implied = await ImpliedMatches.forAction(source, parents);
-        total.cancelled += (await cancelJobs(source, parents, { reason, onSkip() {} }, { implied })).cancelled;
+        total.cancelled += (await cancelJobs(source, parents, { reason, signal, onSkip() {} }, { implied })).cancelled;
       }
       for (const { source, filter } of parts) {
         const implied = await ImpliedMatches.forAction(source, filter);
         const onSkip = () => void total.spared++;
-        total.cancelled += (await cancelJobs(source, filter, { reason, onSkip }, { implied })).cancelled;
+        total.cancelled += (await cancelJobs(source, filter, { reason, signal, onSkip }, { implied })).cancelled;
         total.unchecked += implied.uncheckedCount;
         implied.warn(source.logger);
       }

@@ -1,5 +1,6 @@
 /** Validates the options of `queue.doctor()` up front, so that a typo cannot turn an inspection into a repair. */
 
+import { type AbortOptions, signalOf } from "../../core/support/abort.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -7,7 +8,7 @@ import { FINDINGS_MAX } from "../doctor/doctor.ts";
 import type { InspectOptions } from "../doctor/examination.ts";
 
 /** Options of `queue.doctor()`. */
-export interface DoctorOptions {
+export interface DoctorOptions extends AbortOptions {
   /** Applies repairs that delete no user data. Default false: nothing is written. */
   readonly repair?: boolean;
   /**
@@ -26,7 +27,7 @@ export interface DoctorOptions {
  * @throws EchoMQError `unknown_option` or `invalid_option`, including for `destroy` without `repair`.
  */
 export function inspectOptions(options: DoctorOptions = {}): InspectOptions {
-  assertKnownOptions(options, { owner: "doctor", known: ["repair", "destroy", "limit", "overdue"] });
+  assertKnownOptions(options, { owner: "doctor", known: ["repair", "destroy", "limit", "overdue", "signal"] });
   const { repair = false, destroy = false, limit, overdue } = options;
   assertBoolean(repair, "repair");
   assertBoolean(destroy, "destroy");
@@ -39,6 +40,7 @@ export function inspectOptions(options: DoctorOptions = {}): InspectOptions {
   return {
     repair,
     destroy,
+    signal: signalOf(options),
     ...(limit === undefined ? {} : { findingsMax: limit }),
     ...(overdue === undefined ? {} : { overdueMs: durationMs(overdue, "overdue") }),
   };

@@ -1,5 +1,6 @@
 /** Read-only queries over a whole queue: pages of IDs, the oldest job and throughput. */
 
+import type { AbortOptions } from "../../core/support/abort.ts";
 import { PAGE_JOBS_DEFAULT, PAGE_JOBS_MAX, THROUGHPUT_MINUTES_DEFAULT } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
@@ -22,7 +23,7 @@ import type { RegistrySource } from "./worker-registry.ts";
 const OLDEST_LANES = 100;
 
 /** Pagination options. */
-export interface PageOptions {
+export interface PageOptions extends AbortOptions {
   /** The cursor from the previous page. Omit it for the first page. */
   readonly cursor?: string | undefined;
   /** Page size, 1 to 1000; default 100. */
@@ -55,7 +56,7 @@ export async function listIds(
   options: PageOptions,
 ): Promise<IdPage> {
   assertListedState(state);
-  assertKnownOptions(options, { owner: "a page", known: ["cursor", "limit", "from", "lane"] });
+  assertKnownOptions(options, { owner: "a page", known: ["cursor", "limit", "from", "lane", "signal"] });
   const { limit = PAGE_JOBS_DEFAULT, from = "first", cursor } = options;
   assertWhole(limit, "limit", { min: 1, max: PAGE_JOBS_MAX });
   if (from !== "first" && from !== "last") throw badOption("from", from, "must be first or last");

@@ -8,6 +8,7 @@
 import { ifDenied } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { unlessNodeDown } from "../../core/engine/node-status.ts";
+import { type AbortOptions, signalOf } from "../../core/support/abort.ts";
 import { assertBoolean, assertKnownOptions, nearestName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -21,7 +22,7 @@ import { keyPages, keyPagesEverywhere, namePages } from "./key-pages.ts";
 export const SINGLE_TYPES = KEY_TYPES.filter((type) => !type.includes("<"));
 
 /** Options for listing queues. */
-export interface QueueNamesOptions {
+export interface QueueNamesOptions extends AbortOptions {
   /** Also scans all keys. Default `false`: scans only if the registry is empty. `never` suits polling. */
   readonly scan?: boolean | "never";
 }
@@ -32,13 +33,15 @@ export interface QueueNamesOptions {
  * @throws EchoMQError `unknown_option`, `invalid_option`.
  */
 export async function readQueueNames(engine: Engine, options: QueueNamesOptions = {}): Promise<string[]> {
-  assertKnownOptions(options, { owner: "queues", known: ["scan"] });
+  assertKnownOptions(options, { owner: "queues", known: ["scan", "signal"] });
   const { scan = false } = options;
   if (scan !== "never") assertBoolean(scan, "scan");
+  const signal = signalOf(options);
   const names = new Set<Bytes>();
   for await (const page of namePages(engine, QUEUES_KEY, "set")) for (const name of page) names.add(name);
   if (scan === true || (scan === false && names.size === 0)) {
     for await (const page of keyPagesEverywhere(engine, `${EVERY_QUEUE}*`)) {
+      signal?.throwIfAborted();
       for (const key of page) {
         // A named limiter has a hash tag too.
         const name = /^emq:\{([^{}\0]+)\}:(?!permits(?::|$))/s.exec(key)?.[1];

@@ -4,6 +4,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import type { AbortOptions } from "../../core/support/abort.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { baseKey } from "../../protocol/key.ts";
@@ -72,7 +73,7 @@ const SHOWN_AT_ONCE = 100;
 const JOB_SETS = ["pending", "active", "schedule", "dead", "completed", "expiry", "awaiting"] as const;
 
 /** Options for {@link inspectQueue}. */
-export interface InspectOptions {
+export interface InspectOptions extends AbortOptions {
   /** Applies repairs that delete no user data. Default false: nothing is written. */
   readonly repair?: boolean;
   /** Also deletes orphans, unknown or mistyped keys, and jobs without a payload. Requires `repair`. */
@@ -115,7 +116,7 @@ export class Examination {
     this.#base = base;
     this.#options = options;
     this.faults = new FaultList(base, options.findingsMax);
-    this.inspector = new Inspector(engine, base, options.mode);
+    this.inspector = new Inspector(engine, base, options.mode, options.signal);
     this.#flows = new FlowCheck(this.inspector, this.faults, queue);
   }
 

@@ -5,6 +5,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
+import type { SignalLike } from "../../core/support/signal.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { activeKey, pendingKey } from "../../transition/store/keys.ts";
 import { decodeRepairReply } from "../command/reply/operator/repair.generated.ts";
@@ -30,6 +31,7 @@ export class Inspector {
   readonly engine: Engine;
   readonly base: Bytes;
   readonly #mode: RepairMode;
+  readonly #signal: SignalLike | undefined;
   /** Descriptions of the items that could not be checked. */
   readonly unchecked: Set<string> = new Set();
   /** Counts of checked jobs and lanes, including repeats. */
@@ -37,7 +39,8 @@ export class Inspector {
   /** The server time of the latest read in Unix ms, initially 0. */
   nowMs = 0;
 
-  constructor(engine: Engine, base: Bytes, mode: RepairMode) {
+  constructor(engine: Engine, base: Bytes, mode: RepairMode, signal?: SignalLike) {
+    this.#signal = signal;
     this.engine = engine;
     this.base = base;
     this.#mode = mode;
@@ -98,6 +101,7 @@ export class Inspector {
 
   /** Repairs a fault if repairs are enabled and it still exists. */
   async repair(fault: Fault): Promise<FindingOutcome> {
+    this.#signal?.throwIfAborted();
     if (this.#mode === "none" || (fault.destroys === true && this.#mode === "keep")) return "left";
     try {
       if (fault.subject.kind === "lease") return await this.#reap();
@@ -148,6 +152,7 @@ export class Inspector {
   }
 
   async #send(question: Question, count: Bytes): Promise<Evidence> {
+    this.#signal?.throwIfAborted();
     const { lane, dedup, ids } = question;
     const reply = await this.engine.act("EXAMINE", [pendingKey(this.base), this.base], [lane, dedup, count, ...ids]);
     const evidence = evidenceOf(question, reply);

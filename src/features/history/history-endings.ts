@@ -1,6 +1,7 @@
 /** Reads the endings of a job one by one, each with the job as it was then. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import type { AbortOptions } from "../../core/support/abort.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { assertIdOrJobId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
@@ -28,8 +29,8 @@ export interface Ending<Job = StoredJob> {
 }
 
 /** Options of `getEndings`. */
-export interface EndingsOptions {
-  /** The most endings to return, 1 to 100; default 100. */
+export interface EndingsOptions extends AbortOptions {
+  /** The most endings in a page, 1 to 100; default 100. */
   readonly limit?: number | undefined;
   /** Returns only earlier endings. Pass the `sequence` of a page's first ending, until a page is empty. */
   readonly before?: number | undefined;
@@ -46,7 +47,11 @@ export async function readEndings(
   idOrAlias: string,
   options: EndingsOptions,
 ): Promise<Ending[]> {
-  assertKnownOptions(options, { owner: "getEndings", known: ["limit", "before"], foreign: { cursor: "use before" } });
+  assertKnownOptions(options, {
+    owner: "getEndings",
+    known: ["limit", "before", "signal"],
+    foreign: { cursor: "use before" },
+  });
   const { limit = ENDINGS_MAX, before = Number.MAX_SAFE_INTEGER } = options;
   assertWhole(limit, "limit", { min: 1, max: ENDINGS_MAX });
   assertWhole(before, "before", { min: 1, max: Number.MAX_SAFE_INTEGER });

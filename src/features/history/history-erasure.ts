@@ -1,6 +1,8 @@
 /** Erases the rows of some jobs. Snapshots become rows first, so a stalled archiver finds their keys taken. */
 
+import { type AbortOptions, onlySignalOf } from "../../core/support/abort.ts";
 import { assertLane, invalidOption } from "../../core/support/option-check.ts";
+import type { SignalLike } from "../../core/support/signal.ts";
 import { readEach } from "../command/job-place.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
 import { aliasName, isJobId } from "../deduplication/dedup-name.ts";
@@ -28,9 +30,14 @@ const SUBJECTS = ["tag", "lane", "lane,tag", "id"];
 const PAGE: PageLimits = { rows: 500, bytes: 2 ** 22 };
 
 /** `Queue` documents it. */
-export async function eraseHistory(source: BulkSource, subject: HistorySubject): Promise<number> {
+export async function eraseHistory(
+  source: BulkSource,
+  subject: HistorySubject,
+  options?: AbortOptions,
+): Promise<number> {
   const filter = filterOf(subject);
-  const rows = await RowErasure.open(source);
+  const signal = onlySignalOf(options, "eraseHistory");
+  const rows = await RowErasure.open(source, signal);
   if (rows === undefined) return 0;
   let count = await rows.erase(filter);
   const { tag, lane } = filter;
@@ -50,14 +57,16 @@ export async function eraseHistory(source: BulkSource, subject: HistorySubject):
 export class RowErasure {
   readonly tables: HistoryTables;
   readonly #owner: Owner;
+  readonly #signal: SignalLike | undefined;
 
-  private constructor(tables: HistoryTables, owner: Owner) {
+  private constructor(tables: HistoryTables, owner: Owner, signal: SignalLike | undefined) {
+    this.#signal = signal;
     this.tables = tables;
     this.#owner = owner;
   }
 
   /** Returns `undefined` if the queue has no history. Throws `history_unavailable` if it may have some out of reach. */
-  static async open(place: QueuePlace): Promise<RowErasure | undefined> {
+  static async open(place: QueuePlace, signal?: SignalLike): Promise<RowErasure | undefined> {
     const status = await new SnapshotCommands(place.engine, place.queue).status();
     if (!hasHistory(status)) {
       // A server that has lost its data knows of no rows, and that must not pass for an erasure.
@@ -65,11 +74,12 @@ export class RowErasure {
       if (own?.hasDatabase !== true || (await readOwner(place, own, status)) === undefined) return undefined;
     }
     const history = requireHistory(place);
-    return new RowErasure(history.tables, (await saveSnapshots(place, history, { status })).owner);
+    return new RowErasure(history.tables, (await saveSnapshots(place, history, { status })).owner, signal);
   }
 
   async *pages(filter: RowFilter): AsyncGenerator<PastJob[]> {
     for (let cursor: number | undefined = 0; cursor !== undefined;) {
+      this.#signal?.throwIfAborted();
       const page = await this.tables.list(this.#owner, { ...filter, cursor }, PAGE);
       yield page.jobs;
       ({ cursor } = page);
@@ -90,7 +100,10 @@ export class RowErasure {
   /** Returns of how many jobs it has erased the rows. */
   async erase(filter: RowFilter): Promise<number> {
     let count = 0;
-    for (let some = 1; some > 0; count += some) some = await this.tables.eraseSome(this.#owner, filter);
+    for (let some = 1; some > 0; count += some) {
+      this.#signal?.throwIfAborted();
+      some = await this.tables.eraseSome(this.#owner, filter);
+    }
     return count;
   }
 

@@ -8,6 +8,7 @@
  * The opaque cursor holds a position and a few lane names.
  */
 
+import type { AbortOptions } from "../../core/support/abort.ts";
 import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole, isName } from "../../core/support/option-check.ts";
 import { unlessThrown } from "../../core/support/unless-thrown.ts";
@@ -21,7 +22,7 @@ import { readLimitedLanes } from "../permits/limiter-lines.ts";
 import { countsOf, type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Pagination options for lanes. */
-export interface LanePageOptions {
+export interface LanePageOptions extends AbortOptions {
   /** The previous page's cursor; absent for the first page. */
   readonly cursor?: string | undefined;
   /** Approximate page size, 1 to 1000; default 100. A page may be empty or slightly larger. */
@@ -74,7 +75,7 @@ interface Step {
  * @throws EchoMQError `invalid_option` for an invalid cursor or a limit out of range, `unknown_option`.
  */
 export async function readLanePage(source: LaneSource, options: LanePageOptions = {}): Promise<LanePage> {
-  assertKnownOptions(options, { owner: "lanes", known: ["cursor", "limit"], foreign: FOREIGN });
+  assertKnownOptions(options, { owner: "lanes", known: ["cursor", "limit", "signal"], foreign: FOREIGN });
   const { cursor, limit = PAGE_LANES_DEFAULT } = options;
   assertWhole(limit, "limit", { min: 1, max: PAGE_LANES_MAX });
   const place: Place = cursor === undefined ? { ring: true, left: undefined, anchors: [] } : placeOf(cursor);

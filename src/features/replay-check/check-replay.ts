@@ -1,5 +1,6 @@
 /** Replays a queue's unfinished workflows and checks its stored data against new code, before that is deployed. */
 
+import { type AbortOptions, signalOf, unlessAborted } from "../../core/support/abort.ts";
 import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
@@ -31,7 +32,7 @@ const TIMEOUT_MS_DEFAULT = 30_000;
 
 const OPTIONS_TABLE = {
   owner: "checkReplay",
-  known: ["schemas", "workflows", "queues", "timeout"],
+  known: ["schemas", "workflows", "queues", "timeout", "signal"],
   foreign: { connection: "a Queue has its own" },
 };
 
@@ -40,7 +41,7 @@ export type CheckedHandler<Payloads> =
   Handler<Payloads, unknown> | Handlers<Payloads, unknown> | { readonly "~defined": true };
 
 /** The options of a check. The codec and the definition are the queue's. */
-export interface ReplayOptions extends Pick<WorkerOptions, "schemas" | "workflows" | "queues"> {
+export interface ReplayOptions extends Pick<WorkerOptions, "schemas" | "workflows" | "queues">, AbortOptions {
   /** How long a replay may take from one step to the next. Default: 30 seconds. */
   readonly timeout?: Duration | undefined;
 }
@@ -81,10 +82,11 @@ export async function replayWorkflows<Payloads extends PayloadMap<Payloads>>(
   const { engine, codecOption: codec } = context;
   const ofHandlers = definitionFor(context.queue, handler);
   const definition = context.definition ?? ofHandlers;
-  const { timeout = TIMEOUT_MS_DEFAULT } = options;
+  const { timeout = TIMEOUT_MS_DEFAULT, signal: _, ...workerOptions } = options;
+  const signal = signalOf(options);
   const settings = workerSettings(
     {
-      ...withDefinition(definition, "worker", options),
+      ...withDefinition(definition, "worker", workerOptions),
       timeout,
       ...(codec !== undefined && { codec }),
       sizeLimit: PAYLOAD_BYTES_MAX,
@@ -114,8 +116,9 @@ export async function replayWorkflows<Payloads extends PayloadMap<Payloads>>(
     counts.set(key, { name, version, count: (counts.get(key)?.count ?? 0) + 1 });
     if (mismatch !== undefined && ++blockedCount <= LISTED_MAX) blocked.push({ id, name, version, ...mismatch });
   };
-  for await (const ids of jobIds(context)) await Promise.all(ids.map((id) => replays.start((slot) => check(id, slot))));
-  await replays.finish();
+  for await (const ids of jobIds(context))
+    await unlessAborted(Promise.all(ids.map((id) => replays.start((slot) => check(id, slot)))), signal);
+  await unlessAborted(replays.finish(), signal);
   await data?.checkSchedulers();
   const versions = [...counts.values()].sort((a, b) => a.name.localeCompare(b.name) || a.version - b.version);
   return {

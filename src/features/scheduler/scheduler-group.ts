@@ -55,10 +55,9 @@ const ENTRY_TABLE = {
 /** Checks the form of a group's list. Throws `full`, `invalid_name`, `invalid_option` and `unknown_option`. */
 export function assertGroupList(group: string, entries: readonly SchedulerEntry[]): void {
   assertName(group, "scheduler group", { mayBeEmpty: false });
-  if (!Array.isArray(entries)) throw invalidOption("The list of schedulers", "an array", entries);
   if (entries.length > SCHEDULERS_MAX) throw tooManySchedulers(`the list of ${entries.length} has changed nothing`);
   const ids = new Set<string>();
-  for (const entry of entries as readonly SchedulerEntry[]) {
+  for (const entry of entries) {
     if (entry === undefined) throw invalidOption("A scheduler in the list", ENTRY_TABLE.example, entry);
     assertKnownOptions(entry, ENTRY_TABLE);
     if (ids.has(entry.id)) throw new EchoMQError("invalid_option", `The scheduler ${quote(entry.id)} is listed twice`);

@@ -3,7 +3,7 @@
 export type { SendOutcome, SentMessage } from "./journal/step-commands.ts";
 export { type Ask, noReply } from "./messages/ask-errors.ts";
 export type { AskArguments, AskName, AskOptions, ReplyTo } from "./messages/ask-types.ts";
-export { Asks, STOP_WAITING } from "./messages/asks.ts";
+export { Asks } from "./messages/asks.ts";
 export { type RetriedQueue, warnOfHeld } from "./messages/held-retries.ts";
 export { MessageOrder } from "./messages/message-order.ts";
 export type { JobToAdd } from "./messages/send-and-add.ts";

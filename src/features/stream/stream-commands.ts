@@ -104,11 +104,7 @@ export class Streams {
     stream: string,
     { from, to, count }: { readonly from: Date | number; readonly to: Date | number; readonly count?: number },
   ): Promise<StreamRecord[]> {
-    if (instant(to, "to") < instant(from, "from")) {
-      const end = new Date(Number(to)).toISOString();
-      throw new EchoMQError("invalid_window", `The window's end, ${end}, must not be before its start`);
-    }
-    const bounds = { from: windowFloor(from), to: windowCeiling(to) };
+    const bounds = windowRange(from, to);
     return await this.read(queue, stream, count === undefined ? bounds : { ...bounds, count });
   }
 
@@ -251,4 +247,13 @@ function instant(at: Date | number, name: string): number {
 export function asEchoMQError(error: unknown): EchoMQError {
   if (isEchoMQError(error)) return error;
   throw error;
+}
+
+/** Returns the range between two timestamps, inclusive. Throws `invalid_window`. */
+export function windowRange(from: Date | number, to: Date | number): ReadRange {
+  if (instant(to, "to") < instant(from, "from")) {
+    const end = new Date(Number(to)).toISOString();
+    throw new EchoMQError("invalid_window", `The window's end, ${end}, must not be before its start`);
+  }
+  return { from: windowFloor(from), to: windowCeiling(to) };
 }

@@ -9,6 +9,7 @@
 
 import { onFatalError, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
 import { queueStatus } from "../../core/engine/node-status.ts";
+import { type AbortOptions, abortableWait } from "../../core/support/abort.ts";
 import { Waits } from "../../core/support/condition-waits.ts";
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
@@ -121,13 +122,15 @@ export class StreamConsumerCore implements AsyncDisposable {
   }
 
   /** Resolves once the group exists and will receive new records, or when the consumer closes. */
-  waitUntilReady(): Promise<void> {
-    return this.#parts.waits.until(() => this.#reader.isReady || this.#isClosing);
+  waitUntilReady(options?: AbortOptions): Promise<void> {
+    return abortableWait("waitUntilReady", options, () =>
+      this.#parts.waits.until(() => this.#reader.isReady || this.#isClosing),
+    );
   }
 
   /** Resolves once no records are in flight and the server has no new one for the group, or the consumer has closed. */
-  idle(): Promise<void> {
-    return this.#parts.waits.until(this.#reader.checkIdle());
+  idle(options?: AbortOptions): Promise<void> {
+    return abortableWait("idle", options, () => this.#parts.waits.until(this.#reader.checkIdle()));
   }
 
   /** Adds a listener. Throws `unknown_option` for an unknown event. */

@@ -12,6 +12,6 @@ export type {
   SqlTag,
 } from "./clients.ts";
 export { outboxMigration } from "./migration.ts";
-export { Outbox, type OutboxJobOptions, type OutboxOptions } from "./outbox.ts";
+export { Outbox, type OutboxItem, type OutboxJobOptions, type OutboxOptions } from "./outbox.ts";
 export { OutboxRelay, type OutboxRelayOptions } from "./outbox-relay.ts";
 export type { RelayEvents, RelayStats } from "./relay.ts";

@@ -52,10 +52,16 @@ function discardBlock(table: string, ticket: string): string {
 
 export function insertStatements(table: string) {
   const reserve = `INSERT INTO ${table} (queue, options, payload, error, ticket) VALUES (?, '', '', ?, ?)`;
+  const insertRows = (count: number) =>
+    template(
+      `INSERT INTO ${table} (queue, options, payload) VALUES (?, ?, ?)${", (?, ?, ?)".repeat(count - 1)}`.split("?"),
+    );
   const finished = "error = NULL, ticket = NULL";
   return {
     /** Takes the queue, options and payload. */
-    insert: template(`INSERT INTO ${table} (queue, options, payload) VALUES (?, ?, ?)`.split("?")),
+    insert: insertRows(1),
+    /** Takes the same for each of `count` rows. */
+    insertRows,
     /** Takes the queue, error and ticket. */
     reserve: perDialect({ postgres: `${reserve} RETURNING ${WRITE_NOTE} IS NULL`, sqlite: reserve }),
     /** Takes the queue, options, payload and ticket. Unlike a search, a conflict takes no predicate lock. */

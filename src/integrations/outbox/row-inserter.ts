@@ -1,5 +1,7 @@
 /** Inserts encoded jobs through the caller's database client. */
 
+import { unlessAborted } from "../../core/support/abort.ts";
+import type { SignalLike } from "../../core/support/signal.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import type { SqliteClient, SqlTag } from "./clients.ts";
@@ -9,6 +11,9 @@ import type { Columns } from "./row.ts";
 
 /** The error of a placeholder row, which keeps relays from reading it. */
 const UNFINISHED = "Outbox.add did not finish: await it before you commit";
+
+/** A row, or its promise if the schema or codec is async. */
+export type Encoding = Columns | Promise<Columns>;
 
 let ticketCount = 0;
 
@@ -25,22 +30,41 @@ export class RowInserter {
     this.#statements = insertStatements(`${prefix}echomq_outbox`);
   }
 
-  insertSync(database: SqliteClient, encode: () => Columns | Promise<Columns>): void {
+  insertSync(database: SqliteClient, encode: () => readonly Encoding[]): void {
     assertNoSchema(this.#prefix);
-    const columns = encode();
-    if (!Array.isArray(columns)) {
-      columns.catch(() => undefined);
+    const rows = encode();
+    if (!rows.every(isEncoded)) {
+      void Promise.allSettled(rows.map(promised));
       throw new EchoMQError(
         "unsupported",
         "A synchronous SQLite transaction cannot wait for an async schema or codec: use a synchronous one",
       );
     }
-    database.prepare(this.#statements.insert.join("?")).run(this.#queue, ...columns);
+    const statement = database.prepare(this.#statements.insert.join("?"));
+    for (const columns of rows) statement.run(this.#queue, ...columns);
   }
 
-  async insert(sql: SqlTag, columns: Columns | Promise<Columns>): Promise<void> {
-    if (Array.isArray(columns)) await sql(this.#statements.insert, this.#queue, ...columns);
-    else await this.#insertWhileEncoding(sql, columns);
+  /**
+   * Inserts all rows or none. It sends every insert before it waits for any, because one that followed the caller's
+   * rollback would commit by itself.
+   */
+  async insert(sql: SqlTag, rows: readonly Encoding[], signal?: SignalLike): Promise<void> {
+    if (rows.length === 0) return;
+    if (rows.every(isEncoded)) {
+      const { insert, insertRows } = this.#statements;
+      await sql(rows.length === 1 ? insert : insertRows(rows.length), ...rows.flatMap((row) => [this.#queue, ...row]));
+      return;
+    }
+    const encoded = unlessAborted(Promise.all(rows.map(promised)), signal);
+    const inserts = rows.map((row) =>
+      this.#insertWhileEncoding(
+        sql,
+        encoded.then(() => row),
+      ),
+    );
+    // No statement may still be on its way when the caller rolls back.
+    await Promise.allSettled(inserts);
+    await Promise.all(inserts);
   }
 
   /**
@@ -60,4 +84,12 @@ export class RowInserter {
     }
     await sql(fill, this.#queue, ...encoded.value, ticket);
   }
+}
+
+function isEncoded(row: Encoding): row is Columns {
+  return Array.isArray(row);
+}
+
+function promised(row: Encoding): Promise<Columns> {
+  return Promise.resolve(row);
 }

@@ -1,6 +1,8 @@
 /** The queue of an inline world, whose calls reject with the errors of the job that they add. */
 
 import type { Clock } from "../../core/engine/ports.ts";
+import type { AbortOptions } from "../../core/support/abort.ts";
+import type { BulkItems } from "../../core/support/bulk-items.ts";
 import type { QueueSource } from "../../features/job/definition.ts";
 import type { AddedJob } from "../../features/job/job.ts";
 import type { JobOptions } from "../../features/job/job-options.ts";
@@ -76,8 +78,11 @@ export class InlineQueue<Payloads extends PayloadMap<Payloads>> extends Queue<Pa
     return job;
   }
 
-  override async addBulk(items: readonly BulkItem<Payloads>[]): Promise<AddedJobOf<Payloads>[]> {
-    const jobs = await super.addBulk(items);
+  override async addBulk(
+    items: BulkItems<BulkItem<Payloads>>,
+    options?: AbortOptions,
+  ): Promise<AddedJobOf<Payloads>[]> {
+    const jobs = await super.addBulk(items, options);
     for (const job of jobs) this.#failures.throwIfHandlerFailed(job.id);
     return jobs;
   }

@@ -30,6 +30,7 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
     "WorkerOptions.schemas WorkerOptions.workflows",
   "sizes a sandbox": `SandboxOptions.recycleAboveMb SandboxOptions.heapLimitMb SandboxOptions.startTimeout
     SandboxOptions.idleTimeout SandboxOptions.execArgv`,
+  "stops one call, and test/unit/api/inventory.test.ts tries it on each": "*.signal",
   "needs real signals, and has tests with real processes": "CloseOnSignalOptions.*",
   "reads or trims a stream; the guarantee is about writers": "StreamConsumerOptions.* EventStreamOptions.*",
   "repairs, deletes or replaces a whole queue, which its producers must not use meanwhile": `DoctorOptions.*

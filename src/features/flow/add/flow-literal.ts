@@ -5,6 +5,7 @@
  * never waits forever.
  */
 
+import type { BulkItems } from "../../../core/support/bulk-items.ts";
 import { nearestName } from "../../../core/support/option-check.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
@@ -107,7 +108,7 @@ export interface FlowGraph<Queues = AnyQueues, Key extends string = string> {
 /** Jobs with at least one callback job. Each callback is triggered at most once. */
 export interface FlowBatch<Queues = AnyQueues> {
   /** 0 to 10,000 jobs. Callbacks count toward the limit. */
-  readonly jobs: readonly FlowNodeLiteral<Queues>[];
+  readonly jobs: BulkItems<FlowNodeLiteral<Queues>>;
   /** Runs when all jobs have finished, whatever their outcome. */
   readonly onComplete?: FlowNodeLiteral<Queues>;
   /** Runs when all jobs have succeeded. */

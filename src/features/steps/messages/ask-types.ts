@@ -1,11 +1,12 @@
 /** The types of `queue.ask`. A job map with workflows allows only the messages for which they declare a reply. */
 
+import type { AbortOptions } from "../../../core/support/abort.ts";
 import type { Duration } from "../../../core/support/duration.ts";
 import type { SendOptions, TypedJobToAdd } from "./send-message.ts";
 import type { IfWorkflow, MessagesOf, RepliesOf } from "./workflow-types.ts";
 
 /** Options of `ask`. `Job` is what `add` accepts. */
-export interface AskOptions<Job = never> extends Pick<SendOptions<Job>, "add"> {
+export interface AskOptions<Job = never> extends Pick<SendOptions<Job>, "add">, AbortOptions {
   /** Identifies the message. Asking the same job again with this key sends nothing, and gets the same reply. */
   readonly key?: string | undefined;
   /** How long the key and its reply are kept after the first ask. Default: `timeout` plus an hour. */
