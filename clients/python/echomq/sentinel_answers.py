@@ -1,109 +1,146 @@
 """Decides which sentinel to believe when they disagree (docs/operate/durability.md#sentinel-failover).
 
-A sentinel whose own answer has just changed is ahead of the others, which name the old primary for a moment longer. At
-any other time the majority is right, because a sentinel that was cut off can name a former primary for good. Trying the
-sentinels in turn would not be safe: that server may still accept writes.
+The highest epoch is right, as it is among the sentinels themselves: one that has restarted with its original file, or
+was cut off, names a former primary with a lower one. Among equal epochs, the majority is right. An announcement has no
+epoch, so it counts for a moment if it replaces the primary that is believed. Trying the sentinels in turn would not be
+safe: a former primary may still accept writes.
 """
 
 import math
 import threading
 import time
 from collections import Counter
-from concurrent.futures import Future, as_completed
+from collections.abc import Collection
+from concurrent.futures import FIRST_COMPLETED, Future, wait
 from typing import NamedTuple
 
 from valkey.exceptions import AuthenticationError, ConnectionError, ValkeyError
 
 from . import trouble
-from .handshake import ask, temporary_socket
+from .handshake import temporary_socket
+from .sentinel_question import Answer, questions, read_answer
 from .url import Address, Server
 
 LOGIN_ADVICE = "sentinelPassword is missing or wrong. Sentinels have their own login, apart from the primary's"
 SWITCH_TRUST_SECONDS = 4
-"""How long a switch counts for more than the majority. Sentinels tell each other within two seconds."""
-
-
-def address_of(words: list[bytes]) -> Address:
-    return words[0].decode(), int(words[1])
+"""How long an announcement counts for more than any answer. Sentinels tell each other within two seconds."""
+LATE_ANSWER_SECONDS = 0.1
+"""How long a decided lookup waits for the other sentinels, of which one may have a higher epoch."""
 
 
 class _Query(NamedTuple):
-    reply: Future[list[bytes] | None]
-    named_before: Address | None
+    reply: Future[Answer | None]
+    answer_before: Answer | None
+
+
+class _Verdict(NamedTuple):
+    primary: Address
+    votes: int
+    is_clear: bool
+    """Whether most of the sentinels name it, or a voter's epoch is lower."""
 
 
 class SentinelAnswers:
-    """The primary that each sentinel named last. Only one thread at a time may use it."""
+    """The last answer of each sentinel. Only one thread at a time may use it."""
 
     def __init__(self, server: Server) -> None:
-        self.question = ("SENTINEL", "GET-MASTER-ADDR-BY-NAME", server.primary_name)
         self._server = server
         self._sentinels = list(dict.fromkeys(server.addresses))
         """In a tie, the earlier one is believed."""
-        self._named: dict[Address, Address] = {}
+        self._answers: dict[Address, Answer] = {}
         self._queries: dict[Address, _Query] = {}
         self._switched_to: Address | None = None
         self._trusted_until = -math.inf
 
-    def note(self, sentinel: Address, primary: Address) -> bool:
-        """Returns whether this primary is to be believed: the sentinel has switched to it, or a majority names it."""
-        is_switch = self._named.get(sentinel, primary) != primary
-        self._named[sentinel] = primary
-        if is_switch:
+    def note(self, sentinel: Address, answer: Answer) -> Address | None:
+        """Returns the primary, if the answers now make it clear."""
+        self._answers[sentinel] = answer
+        verdict = self._verdict(self._answers)
+        return verdict.primary if verdict.is_clear else None
+
+    def announce(self, sentinel: Address, former: Address, primary: Address) -> None:
+        """Takes a sentinel's announcement that it has replaced one primary with another."""
+        if not self._answers or former == (self._announced() or self._verdict(self._answers).primary):
             self._switched_to, self._trusted_until = primary, time.monotonic() + SWITCH_TRUST_SECONDS
             self._sentinels.sort(key=lambda each: each != sentinel)
-        return is_switch or 2 * list(self._named.values()).count(primary) > len(self._sentinels)
+        self._answers[sentinel] = self._answers.get(sentinel, Answer(primary, 0))._replace(primary=primary)
 
     def note_unusable(self, primary: Address) -> None:
         """Lets another server win the next tie, because this one is unreachable or a replica."""
-        self._sentinels.sort(key=lambda each: self._named.get(each) == primary)
+        self._sentinels.sort(key=lambda each: self._names(each, primary))
 
     def forget_switch(self) -> None:
         self._switched_to = None
 
     def find_primary(self) -> Address:
-        """Asks all sentinels at once, so that a silent one delays nothing while a majority agrees."""
+        """Asks all sentinels at once, so that a silent one hardly delays a majority that agrees."""
         if announced := self._announced():
             return announced
         failure: ValkeyError = ConnectionError(f"No sentinel knows the primary {self._server.primary_name}")
-        asked = {self._ask(sentinel): sentinel for sentinel in self._sentinels}
+        awaited = {self._ask(sentinel): sentinel for sentinel in self._sentinels}
         voters: set[Address] = set()
-        awaited = set(self._sentinels)
-        for reply in as_completed(asked):
-            awaited.remove(asked[reply])
-            try:
-                if self._note_reply(asked[reply]):
-                    voters.add(asked[reply])
-            except ValkeyError as error:
-                # A dead sentinel must not hide a wrong password or certificate.
-                if trouble.is_outage(failure):
-                    failure = AuthenticationError(LOGIN_ADVICE) if isinstance(error, AuthenticationError) else error
-            if voters and (self._announced() or self._is_decided(voters, awaited)):
+        while awaited:
+            if is_decided := bool(voters) and self._is_decided(voters, set(awaited.values())):
+                replies = wait(awaited, LATE_ANSWER_SECONDS).done
+            else:
+                replies = wait(awaited, return_when=FIRST_COMPLETED).done
+            for sentinel in map(awaited.pop, replies):
+                try:
+                    if self._note_reply(sentinel):
+                        voters.add(sentinel)
+                except ValkeyError as error:
+                    # A dead sentinel must not hide a wrong password or certificate.
+                    if trouble.is_outage(failure):
+                        failure = AuthenticationError(LOGIN_ADVICE) if isinstance(error, AuthenticationError) else error
+            if is_decided:
                 break
         if not voters:
             raise failure
-        return self._announced() or self._most_named(voters)[0]
+        return self._conclude(voters)
 
-    def _most_named(self, voters: set[Address]) -> tuple[Address, int]:
-        return Counter(self._named[each] for each in self._sentinels if each in voters).most_common(1)[0]
+    def _conclude(self, voters: set[Address]) -> Address:
+        """A silent sentinel's higher epoch counts until a majority has answered without it, because reconfiguring the
+        others by hand resets theirs."""
+        if self._is_majority(len(voters)):
+            self._answers = {voter: self._answers[voter] for voter in voters}
+        newest = self._newest(self._answers)
+        return self._verdict(newest if newest.isdisjoint(voters) else voters).primary
+
+    def _verdict(self, voters: Collection[Address]) -> _Verdict:
+        newest = self._newest(voters)
+        named = Counter(self._answers[each].primary for each in self._sentinels if each in newest)
+        [(primary, votes)] = named.most_common(1)
+        return _Verdict(primary, votes, self._is_majority(votes) or len(newest) < len(voters))
+
+    def _newest(self, sentinels: Collection[Address]) -> set[Address]:
+        """Those with the highest epoch. If one does not tell its own, they cannot be compared, and all count."""
+        epochs = {each: answer.epoch for each, answer in self._answers.items() if each in sentinels}
+        told = [epoch for epoch in epochs.values() if epoch is not None]
+        return {each for each, epoch in epochs.items() if len(told) < len(epochs) or epoch == max(told)}
 
     def _is_decided(self, voters: set[Address], awaited: set[Address]) -> bool:
-        """Whether there is a majority, or the awaited sentinels can neither outvote the others nor report a switch."""
-        primary, votes = self._most_named(voters)
-        if 2 * votes > len(self._sentinels):
-            return True
+        """Whether the awaited sentinels are not known to be ahead of the voters, and cannot outvote them."""
+        if self._newest(voters | awaited).isdisjoint(voters):
+            return False
+        primary, votes, is_clear = self._verdict(voters)
         counted = [each for each in self._sentinels if each in voters or each in awaited]
-        wins_ties = self._named.get(counted[0]) == primary
-        return awaited.isdisjoint(self._named) and 2 * votes + wins_ties > len(counted)
+        wins_ties = self._names(counted[0], primary)
+        return is_clear or (awaited.isdisjoint(self._answers) and 2 * votes + wins_ties > len(counted))
+
+    def _is_majority(self, count: int) -> bool:
+        return 2 * count > len(self._sentinels)
+
+    def _names(self, sentinel: Address, primary: Address) -> bool:
+        return sentinel in self._answers and self._answers[sentinel].primary == primary
 
     def _announced(self) -> Address | None:
         return self._switched_to if time.monotonic() < self._trusted_until else None
 
-    def _ask(self, sentinel: Address) -> Future[list[bytes] | None]:
+    def _ask(self, sentinel: Address) -> Future[Answer | None]:
         """Joins a query that is still running, so that a silent sentinel takes only one thread."""
         query = self._queries.get(sentinel)
         if query is None or query.reply.done():
-            query = _Query(Future(), self._named.get(sentinel))
+            query = _Query(Future(), self._answers.get(sentinel))
             threading.Thread(target=self._run, args=[sentinel, query], daemon=True).start()
             self._queries[sentinel] = query
         return query.reply
@@ -111,15 +148,16 @@ class SentinelAnswers:
     def _run(self, sentinel: Address, query: _Query) -> None:
         try:
             with temporary_socket(sentinel, self._server.sentinel_options) as socket:
-                words = ask(socket, *self.question)
-            query.reply.set_result(words)
+                socket.send_packed_command(socket.pack_commands(questions(self._server.primary_name)))
+                answer = read_answer(socket)
+            query.reply.set_result(answer)
         except BaseException as error:
             query.reply.set_exception(error)
 
     def _note_reply(self, sentinel: Address) -> bool:
         """Returns whether the sentinel knows the primary."""
         query = self._queries[sentinel]
-        # An announcement may have overtaken this reply, which must not count as a switch back.
-        if (words := query.reply.result()) and self._named.get(sentinel) == query.named_before:
-            self.note(sentinel, address_of(words))
-        return bool(words)
+        # An announcement may have overtaken this reply, which is then the older one.
+        if (answer := query.reply.result()) and self._answers.get(sentinel) in {None, query.answer_before}:
+            self._answers[sentinel] = answer
+        return bool(answer)

@@ -1,6 +1,6 @@
 /**
- * Both clients under load on one Sentinel deployment, through three faults. Each client's producer feeds the other's
- * worker, and the first sentinel in their URL is stale throughout: it names a former primary that accepts writes.
+ * Both clients under load behind Sentinel, while stale sentinels name a former primary that accepts writes. Each
+ * client's producer feeds the other's worker.
  */
 
 import { writeFileSync } from "node:fs";
@@ -116,4 +116,47 @@ it("loses no add and no worker to a paused primary, a stale sentinel and a rotat
       .toEqual({ name, hasWorkerExited: false, failed: [], lost: [], repeats: 0 });
     context.expect(added.length).toBeGreaterThan(3 * JOBS_AROUND);
   }
+});
+
+it("adds no job to a former primary that two of three sentinels name after a restart", async (context) => {
+  const keep = (server: TestServer) => {
+    context.onTestFinished(() => server.stop());
+    return server;
+  };
+  const [primary, former] = (await Promise.all([startServer({ tcp: true }), startServer({ tcp: true })])).map(keep);
+  const configFile = `sentinel monitor main 127.0.0.1 ${primary.port} 9\nsentinel config-epoch main 1\n`;
+  const starting = [0, 1].map(() => startLoneSentinel(former.port!));
+  const sentinels = (await Promise.all([...starting, startLoneSentinel(primary.port!, { configFile })])).map(keep);
+  const restarting = sentinels.slice(0, 2);
+  for (const sentinel of restarting) {
+    await sentinel.command("SENTINEL", "REMOVE", "main");
+    await sentinel.command("SENTINEL", "MONITOR", "main", "127.0.0.1", String(primary.port), "9");
+  }
+  const url = sentinelUrl({ name: "main", sentinels });
+  const end = join(folder, "restarted");
+  const producers = PAIRS.map(({ queue, producer: command }) => {
+    const args = ["produce", queue, JSON.stringify({ count: ADDS_MAX, until: end })];
+    const program = new ClientProcess({ command, args, url, path: join(folder, `restart-${queue}`) });
+    context.onTestFinished(() => program.stop("SIGKILL"));
+    return program;
+  });
+  const untilSubscribedAndAdding = async () => {
+    for (const sentinel of sentinels) {
+      await until(async () => String(await sentinel.command("CLIENT", "LIST")).match(/ sub=5 /g)?.length === 2);
+    }
+    for (const producer of producers) {
+      const before = producer.lines.length;
+      await until(() => producer.lines.length > before + JOBS_AROUND);
+    }
+  };
+
+  await untilSubscribedAndAdding();
+  await Promise.all(restarting.map((sentinel) => sentinel.restart()));
+  await untilSubscribedAndAdding();
+  // Both clients now look the primary up again.
+  await primary.command("CLIENT", "KILL", "TYPE", "normal");
+  await untilSubscribedAndAdding();
+  writeFileSync(end, "");
+
+  context.expect({ strayKeys: await former.command("DBSIZE") }).toEqual({ strayKeys: 0 });
 });

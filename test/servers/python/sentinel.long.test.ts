@@ -222,6 +222,11 @@ it("works with the documented ACL rules, and never shows a password", async (con
   const refusal = await roundTrip(startProducer(python, url("producer", "secret"), context));
   context.expect(refusal).toMatch(/^AuthenticationError: sentinelPassword is missing or wrong(?!.*secret)/);
 
+  await sentinel.command("ACL", "SETUSER", "client", "-sentinel|master");
+  const unsure = startProgram(python, url("worker", "hush"), `Worker("models", lambda job: job.data).run()`, context);
+  await until(() => unsure.log.includes("+sentinel|master"));
+  context.expect(await roundTrip(startProducer(python, url("producer", "hush"), context))).toBe("7");
+
   await sentinel.command("ACL", "SETUSER", "client", "-subscribe");
   const deaf = startProgram(python, url("worker", "hush"), `Worker("models", print).run()`, context);
   await until(() => deaf.log.includes("A failover may lose jobs"));

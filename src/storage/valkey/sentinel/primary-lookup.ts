@@ -1,16 +1,20 @@
-/** Asks all sentinels for the primary at once, so that a silent one delays nothing while a majority agrees. */
+/** Asks all sentinels for the primary at once, so that a silent one hardly delays a majority that agrees. */
 
-import type { Reply } from "../../../core/engine/engine.ts";
-import type { Clock } from "../../../core/engine/ports.ts";
+import type { Clock, Timer } from "../../../core/engine/ports.ts";
 import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
 import { runOnSession } from "../call/run-on-session.ts";
 import type { OpenSession, Session } from "../client-types.ts";
 import { type Address, addressText } from "../cluster/address.ts";
+import type { RunCommand } from "../fence.ts";
 import type { SentinelAnswers } from "./sentinel-answers.ts";
+import { askSentinel, type SentinelAnswer } from "./sentinel-question.ts";
 
 /** Timeout per sentinel query, including connecting, in ms. */
 const SENTINEL_MS_MAX = 2000;
+
+/** How long a decided lookup waits for the other sentinels, of which one may have a higher epoch, in ms. */
+export const LATE_ANSWER_MS = 100;
 
 /** The usual advice names `password`, which is never sent to a sentinel. */
 const LOGIN_ADVICE = "sentinelPassword is missing or wrong. Sentinels have their own login, apart from the primary's";
@@ -36,11 +40,12 @@ export class PrimaryLookup {
 
   /** Rejects with the last sentinel's reason if none names a primary. */
   async find(): Promise<Address> {
-    const { answers, name } = this.#options;
+    const { answers, clock, name } = this.#options;
     if (answers.announced !== undefined) return answers.announced;
     const voters = new Set<Address>();
     const awaited = new Set(answers.sentinels);
     let reason = new Error(`no sentinel knows the primary ${name}`);
+    let lastWait: Timer | undefined;
     await Promise.all(
       answers.sentinels.map(async (sentinel) => {
         const failure = await this.#ask(sentinel);
@@ -48,10 +53,12 @@ export class PrimaryLookup {
         if (failure === undefined) voters.add(sentinel);
         // A dead sentinel must not hide a wrong password.
         else if (!isEchoMQError(reason.cause, "auth")) reason = failure;
-        if (answers.announced !== undefined || answers.isDecided(voters, awaited)) this.end();
+        if (answers.announced !== undefined) this.end();
+        else if (answers.isDecided(voters, awaited)) lastWait ??= timeoutAfter(clock, LATE_ANSWER_MS, () => this.end());
       }),
     );
-    const primary = answers.announced ?? answers.mostNamed(voters)?.primary;
+    lastWait?.cancel();
+    const primary = answers.conclude(voters);
     if (primary === undefined) throw reason;
     return primary;
   }
@@ -66,9 +73,9 @@ export class PrimaryLookup {
     const { answers, name } = this.#options;
     const noteAnswer = answers.expectAnswer(sentinel);
     try {
-      const primary = addressOf(await this.#query(sentinel));
-      if (primary === undefined) return new Error(`the sentinel ${addressText(sentinel)} knows no primary ${name}`);
-      noteAnswer(primary);
+      const answer = await this.#query(sentinel);
+      if (answer === undefined) return new Error(`the sentinel ${addressText(sentinel)} knows no primary ${name}`);
+      noteAnswer(answer);
       return undefined;
     } catch (error) {
       const text = isEchoMQError(error, "auth") ? LOGIN_ADVICE : asError(error).message;
@@ -76,7 +83,7 @@ export class PrimaryLookup {
     }
   }
 
-  #query(sentinel: Address): Promise<Reply> {
+  #query(sentinel: Address): Promise<SentinelAnswer | undefined> {
     const { clock, name, openSentinel } = this.#options;
     return new Promise((resolve, reject) => {
       const release = (): boolean => {
@@ -91,11 +98,9 @@ export class PrimaryLookup {
       const timer = timeoutAfter(clock, SENTINEL_MS_MAX, cancel);
       const session: Session = openSentinel(sentinel)({
         onOpen: () => {
-          runOnSession(session, ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", name], {
-            clock,
-            timeoutMs: SENTINEL_MS_MAX,
-          }).then(
-            (reply) => over(() => resolve(reply)),
+          const runCommand: RunCommand = (parts) => runOnSession(session, parts, { clock, timeoutMs: SENTINEL_MS_MAX });
+          askSentinel(runCommand, name).then(
+            (answer) => over(() => resolve(answer)),
             (error: unknown) => over(() => reject(asError(session.loginRejection ?? error))),
           );
         },
@@ -107,13 +112,6 @@ export class PrimaryLookup {
       this.#cancels.add(cancel);
     });
   }
-}
-
-/** Reads a host and a port from the start of a list. */
-export function addressOf(reply: Reply): Address | undefined {
-  if (!Array.isArray(reply)) return undefined;
-  const [host, port] = reply as readonly Reply[];
-  return typeof host === "string" && Number.isInteger(Number(port)) ? { host, port: Number(port) } : undefined;
 }
 
 /** Wraps a thrown value that is not an error. */

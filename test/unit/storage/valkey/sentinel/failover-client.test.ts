@@ -28,7 +28,7 @@ async function setup(replies = ["a", "a"]) {
   ] as const;
   const answers = new SentinelAnswers(sentinels, ports.clock);
   const watch = new SentinelWatch({ ports, answers, name: "main", openSentinel: () => openInto(subscribers) });
-  answers.note(sentinels[0], { host: "a", port: 1 });
+  answers.expectAnswer(sentinels[0])({ primary: { host: "a", port: 1 }, epoch: 0 });
   const client = new FailoverClient(
     { name: "test", isBorrowed: () => false, open: (_role, events) => openInto(sockets)(events) },
     watch,
@@ -40,6 +40,7 @@ async function setup(replies = ["a", "a"]) {
   for (const socket of sockets) socket.events.onOpen();
   for (const [at, subscriber] of subscribers.entries()) {
     subscriber.events.onOpen();
+    subscriber.reply(["config-epoch", "0"]);
     subscriber.reply([Buffer.from(replies[at] ?? ""), Buffer.from("1")]);
   }
   await ports.clock.advance(0);
@@ -84,6 +85,7 @@ it("does not return to the old primary if it reads a sentinel's answer and its a
   sockets[0]?.events.onOpen();
   const renewed = subscribers.at(-1)!;
   renewed.events.onOpen();
+  renewed.reply(["config-epoch", "0"]);
   renewed.reply([Buffer.from("a"), Buffer.from("1")]);
   renewed.events.onMessage("+switch-master", "main a 1 b 1");
   await ports.clock.advance(0);
