@@ -17,6 +17,15 @@ export const padjustScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "padjust_resume",
+    contract: "An empty pause ends the pause.",
+    async run(t) {
+      await t.act("PADJUST", ["600000", "0", "0"]);
+      same(await t.act("PADJUST", ["", "0", "0"]), 0, "the ms until the pause ends");
+      same(await outcomeOf(t, "a", { concurrency: 9 }), "granted", "a caller");
+    },
+  },
+  {
     name: "padjust_refund",
     contract: "A refund returns a call's cost, unless it was charged to a window that has ended.",
     async run(t) {

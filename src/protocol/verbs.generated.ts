@@ -3833,7 +3833,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [
-      { name: "pause_ms", kind: "integer", min: 0, max: 31622400000 },
+      { name: "pause_ms", kind: "integer", min: 0, max: 31622400000, empty: true },
       { name: "refund", kind: "integer", min: 0, max: 1000000000000 },
       { name: "charged_at", kind: "integer", min: 0, max: 9007199254740991 },
     ],

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"60d96cdcfc1f0c13"
+REVISION = b"fb41ac99242a1368"

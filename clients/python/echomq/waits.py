@@ -18,6 +18,8 @@ LIMIT_NUMBER_MAX = 14 * 86_400
 HEADER_SECONDS_MAX = 86_400
 HEADER_SECONDS_DEFAULT = 30
 COMMON_HEADERS = {"retry-after", "date", "content-type", "content-length"}
+BARE_NUMBERS = re.compile(r"(?:-?\d+(?:\.\d+)?(?:, \d+)*)?")
+"""Such text comes from the header, also if that is empty, negative or repeated."""
 
 
 class HasHeaders(Protocol):
@@ -41,6 +43,8 @@ class Snooze(Exception):
 
     def __init__(self, wait: Wait) -> None:
         self.seconds: float = _seconds_of(wait)
+        self.is_asked: bool = _headers_of(wait) is not None
+        """Whether the wait is a provider's."""
         super().__init__(self.seconds)
 
 
@@ -95,16 +99,16 @@ def _read(wait: Wait) -> float | None:
         return wait.total_seconds()
     if isinstance(wait, datetime):
         return None if wait.utcoffset() is None else max((wait - datetime.now(UTC)).total_seconds(), SECONDS_MIN)
-    if isinstance(wait, str):
-        is_number = re.fullmatch(r"\s*\d+(?:\.\d+)?\s*", wait)  # Too many digits for seconds make a Unix time.
-        return _header_seconds(wait) or (HEADER_SECONDS_DEFAULT if is_number else None)
     if (headers := _headers_of(wait)) is None:
-        return None
+        time = _iso_time_in(wait) if isinstance(wait, str) else None
+        return _read(time) if time else None
     return _header_seconds(headers.get("retry-after", ""), headers.get("date", "")) or HEADER_SECONDS_DEFAULT
 
 
 def _headers_of(source: Any) -> dict[str, str] | None:
-    """Returns them by lowercase name, or None if `source` is nothing that could hold headers."""
+    """Returns them by lowercase name, or None if `source` does not come from a provider."""
+    if isinstance(source, str):
+        return {"retry-after": source} if BARE_NUMBERS.fullmatch(source.strip()) or _http_time_in(source) else None
     holders = (getattr(source, "response", None), source)
     held = [getattr(holder, "headers", None) for holder in holders]
     headers: Any = next((each for each in (*held, source) if hasattr(each, "items")), {})
@@ -125,9 +129,17 @@ def _header_seconds(text: str, sent_at: str = "") -> float | None:
 
 
 def _time_in(text: str) -> datetime | None:
+    return _http_time_in(text) or _iso_time_in(text)
+
+
+def _http_time_in(text: str) -> datetime | None:
     with suppress(ValueError, OverflowError):
         time = parsedate_to_datetime(text)
         return time.replace(tzinfo=time.tzinfo or UTC)  # The oldest form of an HTTP date names no zone.
+    return None
+
+
+def _iso_time_in(text: str) -> datetime | None:
     with suppress(ValueError):
         time = datetime.fromisoformat(text)
         return time if time.tzinfo else None

@@ -152,12 +152,12 @@ async function refusedText(check: QueueCheck, lane: string | undefined): Promise
   return "Either your quota is used up, or the provider refuses one job alone. Its worker then logs how to cancel it.";
 }
 
-/** A short pause is routine. Nothing shortens a long one, but it belongs to the limiter's name. */
+/** A short pause is routine. */
 function limiterText({ name, status }: AwaitedLimiter, raiseText: string): string {
   const pausedMs = status?.pausedMs ?? 0;
   const wait = `It waits for the limiter ${quote(name)}`;
   if (pausedMs < GRACE_MS) return `${wait}. ${raiseText}`;
-  const action = "If that is a mistake, fix the duration, and deploy the limiter under a new name.";
+  const action = "If that is a mistake, fix the duration, and call limiter.resume() with the same key.";
   return `${wait}, which pauseFor stops for another ${spanText(pausedMs)}. ${action}`;
 }
 

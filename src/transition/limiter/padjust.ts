@@ -1,4 +1,4 @@
-/** `PADJUST`: pauses a named limiter, or refunds a call that was not made. */
+/** `PADJUST`: pauses or resumes a named limiter, or refunds a call that was not made. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPadjust } from "../check/limiter/padjust.generated.ts";
@@ -7,7 +7,7 @@ import { readSupply } from "../logic/limiter/supply.ts";
 import { refundWindows } from "../logic/limiter/windows.ts";
 import { PADJUST_ARG } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { allowLimiterWrites, limiterOf, pauseLimiter } from "../store/limits/permits.ts";
+import { allowLimiterWrites, limiterOf, pauseLimiter, resumeLimiter } from "../store/limits/permits.ts";
 
 /** Keys: permits, waiting, usage. Arguments: pause, refund, time of the charge, rate limits. */
 export function padjust(s: Server, given: Bytes[], args: Bytes[]): TransitionReply {
@@ -16,11 +16,13 @@ export function padjust(s: Server, given: Bytes[], args: Bytes[]): TransitionRep
   if (rejection !== "") return s.error(rejection);
   const limiter = limiterOf(keys);
   const supply = readSupply(s, limiter, 0, args, PADJUST_ARG.rest);
-  const pauseMs = s.num(args[PADJUST_ARG.pauseMs]);
+  const isResumed = args[PADJUST_ARG.pauseMs] === "";
+  const pauseMs = isResumed ? 0 : s.num(args[PADJUST_ARG.pauseMs]);
+  if (isResumed) resumeLimiter(s, limiter);
   if (pauseMs > supply.pausedMs) pauseLimiter(s, limiter, pauseMs);
   if (args[PADJUST_ARG.refund] !== "0") {
     allowLimiterWrites(s, limiter);
     refundWindows(s, limiter, supply.windows, s.num(args[PADJUST_ARG.refund]), s.num(args[PADJUST_ARG.chargedAt]));
   }
-  return Math.max(pauseMs, supply.pausedMs);
+  return isResumed ? 0 : Math.max(pauseMs, supply.pausedMs);
 }

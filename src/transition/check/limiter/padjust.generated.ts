@@ -10,7 +10,7 @@ import type { Server } from "../../server.ts";
 export function checkPadjust(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 3) return "ERR EMQ.PADJUST takes 3 keys";
   if (args.length < 3) return "ERR wrong number of arguments for 'EMQ.PADJUST' command";
-  if (!s.int(args[0], 0, 31622400000)) return "ERR EMQ.PADJUST bad argument pause_ms";
+  if (args[0] !== "" && !s.int(args[0], 0, 31622400000)) return "ERR EMQ.PADJUST bad argument pause_ms";
   if (!s.int(args[1], 0, 1000000000000)) return "ERR EMQ.PADJUST bad argument refund";
   if (!s.int(args[2], 0, 9007199254740991)) return "ERR EMQ.PADJUST bad argument charged_at";
   if (args.length > 35) return "ERR EMQ.PADJUST bad argument rate";

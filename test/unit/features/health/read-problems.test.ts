@@ -479,16 +479,14 @@ describe("waits", () => {
     tags: "slow",
   }, async () => {
     const { world, add, advance, codes, only, start, cli } = problemFixture();
-    const options = { connection: world.connection, concurrency: 5 };
-    const [paused, renamed] = [new Limiter("crm", options), new Limiter("crm2", options)];
+    const paused = new Limiter("crm", { connection: world.connection, concurrency: 5 });
     await paused.pauseFor("20h");
-    const old = start({ push: (_, context) => paused.run(context, fine) });
+    start({ push: (_, context) => paused.run(context, fine) });
     await add(2, "push");
     await advance("20m");
-    expect((await only("long_wait", WAIT)).message).toMatch(/pauseFor stops for another 19h .* a new name/);
+    expect((await only("long_wait", WAIT)).message).toMatch(/pauseFor stops for another 19h .* limiter\.resume\(\)/);
     expect((await cli("limits", "work")).out).toContain("paused for another 19h");
-    await old.close();
-    start({ push: (_, context) => renamed.run(context, fine) });
+    await paused.resume();
     await advance("2m");
     expect(await codes(WAIT)).toEqual([]);
   });

@@ -79,6 +79,7 @@ describe("a call", () => {
     const calls = [
       limiter.run(context, made, options),
       limiter.pauseFor("1s", options),
+      limiter.resume(options),
       limiter.status(options),
       LimiterCore.runAll(context, [{ limiter, ...options }], made),
     ];

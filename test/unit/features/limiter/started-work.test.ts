@@ -220,3 +220,17 @@ it("pauses one key in every queue, and never shortens a pause", async () => {
   expect(calls.map(({ name, at }) => `${name} ${at}`)).toEqual(["other 0", "acme 30000", "acme 30000", "acme 30000"]);
   await expect(limiter.pauseFor("soon" as never)).rejects.toMatchObject({ code: "invalid_option" });
 });
+
+it("resumes one key, and its waiting jobs start within a second and within its limits", async () => {
+  const { world, calls, start, add, limiterOf } = setup({ concurrency: 1 });
+  const limiter = limiterOf();
+  await Promise.all(["acme", "other"].map((key) => limiter.pauseFor("300d", { key })));
+  await Promise.all([add("a", 2, 5000, { lane: "acme" }), add("a", 1, 0, { lane: "other" })]);
+  start("a");
+  await world.advance(10_500);
+  await limiter.resume({ key: "acme" });
+  await world.advance(60_000);
+  expect(calls.map(({ name, at }) => `${name} ${at}`)).toEqual(["acme 11000", "acme 16000"]);
+  await limiter.pauseFor(undefined, { key: "acme" });
+  expect(await limiter.status({ key: "acme" })).toMatchObject({ pausedMs: 30_000 });
+});

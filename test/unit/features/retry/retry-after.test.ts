@@ -1,16 +1,16 @@
-/** How long `snooze` and `RateLimitError` wait for what a provider returns. */
+/** How long `snooze`, `RateLimitError` and `pauseFor` wait for what a provider returns. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { controlOf, restoreControl } from "../../../../src/features/retry/control-error.ts";
-import { readRetryAfter, waitMs } from "../../../../src/features/retry/retry-after.ts";
-import { RateLimitError, type RetryAfterSource, snooze } from "../../../../src/index.ts";
+import { checkedWait, type Wait, waitMs } from "../../../../src/features/retry/retry-after.ts";
+import { Limiter, RateLimitError, type RetryAfterSource, snooze } from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 
 const NOW = Date.parse("2030-03-01T00:00:00Z");
 const DAY_MS = 86_400_000;
 const IN_A_MINUTE = "Fri, 01 Mar 2030 00:01:00 GMT";
 
-const waitOf = (source: RetryAfterSource) => waitMs(readRetryAfter(source)!, NOW);
+const waitOf = (source: RetryAfterSource) => waitMs(checkedWait(source, "wait"), NOW);
 const response = (value: string) => new Response(null, { status: 429, headers: { "Retry-After": value } });
 
 it.each([
@@ -52,10 +52,45 @@ it.each([
   expect(waitOf(Object.assign(new Error("429"), members))).toBe(7000);
 });
 
-it.each([null, undefined, {}, { minutes: 5 }, { get: () => 5 }, new Date(Number.NaN)])("rejects %j", (value) => {
-  for (const create of [snooze, (wait: never) => new RateLimitError(wait)])
-    expect(() => create(value as never)).toThrow(expect.objectContaining({ code: "invalid_option" }));
+it.each<[unknown, number, boolean]>([
+  [response("120"), 120_000, true],
+  ["120", 120_000, true],
+  [" 7, 7 ", 7000, true],
+  [IN_A_MINUTE, 60_000, true],
+  ["Fri Mar  1 00:01:00 2030", 60_000, true],
+  ["Sat, 01 Mar 2031 00:00:00 GMT", DAY_MS, true],
+  [null, 30_000, true],
+  ["", 30_000, true],
+  ["-1", 30_000, true],
+  ["2m", 120_000, false],
+  [5000, 5000, false],
+  [new Date(NOW + 2 * DAY_MS), 2 * DAY_MS, false],
+  ["2030-03-03T00:00:00Z", 2 * DAY_MS, false],
+])("all three read %o as %i ms, and as a provider's wait: %s", async (given, ms, isAsked) => {
+  const world = createTestWorld({ now: NOW });
+  onTestFinished(() => world.close());
+  await using limiter = new Limiter("api", { connection: world.connection, concurrency: 1 });
+  await limiter.pauseFor(given as never);
+  expect((await limiter.status()).pausedMs).toBe(ms);
+  for (const error of [snooze(given as never), new RateLimitError(given as never)]) {
+    const control = controlOf(error) as Wait | { atMs: number };
+    const wait = "atMs" in control ? { endsAt: control.atMs } : control;
+    expect({ ms: waitMs(wait, NOW), isAsked: "source" in wait }).toEqual({ ms, isAsked });
+  }
 });
+
+it("takes undefined for a missing header, except in snooze, where it may be a missing delay", () => {
+  expect(controlOf(new RateLimitError(undefined))).toMatchObject({ kind: "limit", ms: 30_000 });
+  expect(() => snooze(undefined as never)).toThrow(expect.objectContaining({ code: "invalid_option" }));
+});
+
+it.each(["soon", "1,500", "5 mni", true, {}, { minutes: 5 }, { get: () => 5 }, new Date(Number.NaN)])(
+  "rejects %j",
+  (value) => {
+    for (const create of [snooze, (wait: never) => new RateLimitError(wait)])
+      expect(() => create(value as never)).toThrow(expect.objectContaining({ code: "invalid_option" }));
+  },
+);
 
 it("keeps a date on the way out of a sandbox", () => {
   const received = new Error("copy");
