@@ -1,8 +1,6 @@
-/** Calls a function under permits, and ends them with the function or with its run. */
+/** Calls a function under permits, and ends them with the function, or one lease after its job has stopped. */
 
-import type { Timer } from "../../core/engine/ports.ts";
 import { tolerateRejection } from "../../core/engine/rejection-ports.ts";
-import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { enclosingPermits, runInsidePermits } from "../permits/enclosing-permits.ts";
 import { CALLER_RUN, type CallerRun } from "../permits/limiter-host.ts";
@@ -42,13 +40,13 @@ export async function callWithPermits<Result>(
   let wasCalled = false;
   let isSuspended = false;
   const end = () => Promise.all(permits.map((permit) => permit.end(wasCalled)));
-  // A suspended job's code never continues, so the `finally` block below would not run, and the permit would be renewed
-  // for as long as the process lives. This is also why a limiter around steps is no lock.
+  const held = permits.filter(({ source }) => source.settings.concurrency > 0);
+  // A function that waits for a step of a suspended job never continues, and the job's next run needs its permit. This
+  // is why a limiter around steps is no lock.
   const forget = run?.onSuspend(() => {
     isSuspended = true;
-    return wasCalled ? end() : undefined;
+    return wasCalled && held.every(({ wrapsSteps }) => wrapsSteps) ? end() : undefined;
   });
-  let grace: Timer | undefined;
   let stopWatching: (() => void) | undefined;
   let failure: unknown;
   const isNested = outer !== undefined || enclosing.length > 0;
@@ -61,13 +59,7 @@ export async function callWithPermits<Result>(
     if (isSuspended) throw new RequeueError();
     wasCalled = true;
     noted?.onGrant();
-    // An aborted function that ignores its signal is abandoned after a grace period, and must not keep its permit.
-    stopWatching = onAbort(run?.signal, () => {
-      const ms = run?.graceMs() ?? 0;
-      if (ms === 0) void end();
-      else grace = timeoutAfter(permits[0].source.engine.ports.clock, ms, () => void end(), { background: true });
-    });
-    const held = permits.filter(({ source }) => source.settings.concurrency > 0);
+    stopWatching = run && limitHangingCall(run, permits);
     const nested = () => runInsidePermits([...enclosing, ...held], action);
     return await job.open(grant, held.length === 0 ? action : nested);
   } catch (error) {
@@ -81,9 +73,25 @@ export async function callWithPermits<Result>(
     ticket.end();
     forget?.();
     stopWatching?.();
-    grace?.cancel();
     await end();
     // Code that has failed may never await its other calls, whose rejections would then end the process.
     if (!wasCalled && run?.hasFailed() === true) tolerateRejection(failure, permits[0].source.engine.ports);
   }
+}
+
+/** Keeps a function that outlives its job from holding its permits for ever. Returns a function that stops watching. */
+function limitHangingCall(run: CallerRun, permits: readonly Permit[]): () => void {
+  const onStop = (inMs: number): void => {
+    for (const permit of permits) permit.endAfterLease(inMs);
+  };
+  const stops = [
+    onAbort(run.signal, () => {
+      onStop(run.graceMs());
+      for (const { line, id } of permits) run.host.releaseIfKilled?.(line, id);
+    }),
+    onAbort(run.endSignal?.(), () => onStop(0)),
+  ];
+  return () => {
+    for (const stop of stops) stop();
+  };
 }

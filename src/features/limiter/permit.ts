@@ -5,6 +5,7 @@ import { statusOf } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import type { SignalLike } from "../../core/support/signal.ts";
 import type { ThrottledLog } from "../../core/support/throttled-log.ts";
+import { timeoutAfter } from "../../core/support/timeout-after.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { decodePermitReply } from "../command/reply/limiter/permit.generated.ts";
@@ -65,14 +66,17 @@ export class Permit {
   readonly line: Bytes;
   /** At least 1. A call that costs nothing is sent without the rate limits instead. */
   readonly cost: number;
+  readonly id: Bytes;
+  /** Its function has called a step, so it does not go on while its job is suspended. */
+  wrapsSteps = false;
   readonly #rates: readonly Bytes[];
   readonly #keys: readonly Bytes[];
-  readonly #id: Bytes;
   /** The server may list this permit as waiting or held. */
   #isListed = false;
   /** When it was granted, on the server's clock. */
   #granted: { readonly serverAt: number; readonly usesOffer: boolean } | undefined;
   #renewal: Timer | undefined;
+  #expiry: Timer | undefined;
   #wake: (() => void) | undefined;
   #ending: Promise<void> | undefined;
 
@@ -82,7 +86,7 @@ export class Permit {
     this.cost = Math.max(1, cost);
     this.#rates = cost === 0 ? [] : source.settings.rates;
     this.#keys = limiterKeys(line);
-    this.#id = id;
+    this.id = id;
   }
 
   /** Whether no limit counts it. */
@@ -104,7 +108,7 @@ export class Permit {
     const { engine, settings } = this.source;
     const { clock } = engine.ports;
     const { host, signal } = request;
-    const caller = [this.#id, bytesOf(host?.queue ?? ""), bytesOf(host?.lane ?? "")];
+    const caller = [this.id, bytesOf(host?.queue ?? ""), bytesOf(host?.lane ?? "")];
     const limits = [this.cost, settings.concurrency, settings.leaseMs].map(String);
     const startedAt = clock.now();
     // A call that no limit counts takes nothing from the jobs that wait, so it may pass them.
@@ -167,17 +171,26 @@ export class Permit {
     return this.#ending;
   }
 
+  /** Ends it one lease after its job stops, which is in `stopsInMs`, in case its function hangs. The first call counts. */
+  endAfterLease(stopsInMs: number): void {
+    const { engine, settings } = this.source;
+    if (this.hasEnded) return;
+    const ms = stopsInMs + (settings.concurrency > 0 ? settings.leaseMs : 0);
+    this.#expiry ??= timeoutAfter(engine.ports.clock, ms, () => void this.end(true), { background: true });
+  }
+
   async #end(wasUsed: boolean): Promise<void> {
     const { engine, log, onEnd } = this.source;
     const { clock } = engine.ports;
     const granted = this.#granted;
     const calls: Promise<unknown>[] = [];
     this.#renewal?.cancel();
+    this.#expiry?.cancel();
     if (!wasUsed && granted !== undefined && this.#rates.length > 0) {
       const args = ["0", String(this.cost), String(granted.serverAt), ...this.#rates];
       calls.push(engine.act("PADJUST", this.#keys, args));
     }
-    if (this.#isListed) calls.push(engine.act("PERMIT", this.#keys, [this.#id, "0", "0"]));
+    if (this.#isListed) calls.push(engine.act("PERMIT", this.#keys, [this.id, "0", "0"]));
     this.#isListed = false;
     if (calls.length > 0) {
       const released = Promise.all(calls).catch((error: unknown) => {
@@ -214,7 +227,7 @@ export class Permit {
   async #renew(): Promise<void> {
     const { engine, settings, log } = this.source;
     try {
-      const reply = await engine.act("PERMIT", this.#keys, [this.#id, String(settings.leaseMs), "0"]);
+      const reply = await engine.act("PERMIT", this.#keys, [this.id, String(settings.leaseMs), "0"]);
       const advice = "Raise lease if your code blocks the event loop.";
       if (!decodePermitReply(reply))
         log.warn("expired", `a permit expired while in use, so the limit may be exceeded. ${advice}`);

@@ -2,9 +2,10 @@
 
 import { createContextSlot } from "../../core/engine/context-ports.ts";
 
-/** What such code can read of a permit. */
+/** What such code knows of a permit. */
 interface HeldPermit {
   readonly hasEnded: boolean;
+  wrapsSteps: boolean;
   readonly source: { readonly settings: { readonly name: string } };
 }
 
@@ -18,4 +19,9 @@ export function runInsidePermits<Result>(permits: readonly HeldPermit[], action:
 /** The permits whose functions the calling code runs in, outermost first. */
 export function enclosingPermits(): HeldPermit[] {
   return slot.getStore()?.filter(({ hasEnded }) => !hasEnded) ?? [];
+}
+
+/** The calling code calls a step. */
+export function noteStepInPermits(): void {
+  for (const permit of slot.getStore() ?? []) permit.wrapsSteps = true;
 }

@@ -117,6 +117,12 @@ export const FAULTS = {
   "a refused permit uses an attempt": [
     [SETTLEMENT, 'reason: "permit_refused", delayMs: control.ms, permit: control.permit', 'reason: "failed", error'],
   ],
+  "a permit is released when its job stops": [
+    ["features/limiter/permit.ts", "(settings.concurrency > 0 ? settings.leaseMs : 0)", "0"],
+  ],
+  "a call that hangs keeps its permit": [
+    ["features/limiter/permit.ts", "(settings.concurrency > 0 ? settings.leaseMs : 0)", "3_600_000"],
+  ],
   "a line is checked too rarely": [
     [
       "features/worker/limits/line-keeper.ts",

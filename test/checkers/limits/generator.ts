@@ -40,7 +40,10 @@ export function generateProgram(seed: number): Program {
     () => add(draw.int(4, 12)),
     () => add(1, { priority: 0 }),
     () => add(1, { work: { needs: [], how: "in turn", callMs: 100 } }),
-    () => add(1, { work: { needs: [{ limiter: "api" }], how: "in turn", callMs: 100, hangs: true } }),
+    () => {
+      const hangs = adds.length % 2 === 0 ? "for a while" : "for ever";
+      return add(1, { work: { needs: [{ limiter: "api" }], how: "in turn", callMs: 100, hangs } });
+    },
     () => add(draw.int(1, 3), { ...document, work: usual }),
     () => {
       const { name, count } = draw.oneOf(...adds.filter(({ latest }) => latest === undefined));

@@ -14,6 +14,8 @@ it.for([
   ["a refused permit uses an attempt", "waitingUsesNoAttempt"],
   ["a line is checked too rarely", "permitsAreNotLeftUnused"],
   ["jobs wait for permits in every slot", "jobsWithoutPermitsAreNotHeldUp"],
+  ["a permit is released when its job stops", "limitsHold"],
+  ["a call that hangs keeps its permit", "permitsAreNotLeftUnused"],
   ["an add is dropped while its job runs", "newestAddRunsLast"],
 ] as const)("finds that %s", async ([fault, rule]) => {
   const target = memoryTarget(await plantedBuild(fault));

@@ -10,6 +10,7 @@ import {
   type Add,
   callsOf,
   GRACE_MS,
+  LEASE_MS,
   type Need,
   ORDERED_LANE,
   type Program,
@@ -130,7 +131,7 @@ class Player {
       Object.entries(this.#program.limiters).map(([name, limits]) => {
         const { rate, ...more } = raised(limits, this.#factor);
         const withUnit = rate && { rate: { ...rate, duration: `${rate.duration}ms` as const } };
-        return [name, new Limiter(name, { ...more, ...withUnit, ...this.#connected })];
+        return [name, new Limiter(name, { ...more, ...withUnit, lease: `${LEASE_MS}ms`, ...this.#connected })];
       }),
     );
     const workers = Object.entries(this.#program.workers).map(([queue, concurrency]) => {
@@ -153,8 +154,9 @@ class Player {
 
   async #handle({ job, work }: Data, context: Api.Context, limiters: Fleet["limiters"]): Promise<void> {
     const run = ++this.#runs;
-    // What a run holds ends with it, also if it is suspended or abandoned and so runs no `finally` block.
-    const open = new Set<Happening>([{ type: "stop", job, run }]);
+    // What a run holds must end, also if it is suspended or hangs and so runs no `finally` block.
+    const stop: Happening = { type: "stop", job, run };
+    const open = new Set<Happening>([stop]);
     const end = (): void => {
       for (const happening of [...open].toReversed()) if (open.delete(happening)) this.#stage.record(happening);
     };
@@ -167,8 +169,13 @@ class Player {
       this.#calls += 1;
       this.#stage.record({ type: "call", job, run });
       if (!work.hangs) return await this.#sleep(work.callMs);
-      // Just before the worker abandons the handler, so that the release precedes the next permit.
-      await new Promise(() => context.signal.addEventListener("abort", () => void this.#sleep(GRACE_MS - 1).then(end)));
+      await new Promise((resolve) => context.signal.addEventListener("abort", resolve));
+      // Each event is recorded just before it happens, so that it precedes the next start or permit.
+      if ((context.signal.reason as { code: string }).code !== "closing") await this.#sleep(GRACE_MS - 1);
+      if (open.delete(stop)) this.#stage.record(stop);
+      if (work.hangs === "for a while") return await this.#sleep(LEASE_MS / 2);
+      await this.#sleep(LEASE_MS - 1);
+      await new Promise(end);
     };
     const limited = async (needs: readonly Need[], action: () => Promise<void>): Promise<void> => {
       const release: Happening = { type: "release", job, run, needs };

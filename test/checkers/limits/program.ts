@@ -23,8 +23,8 @@ export interface Work {
   /** How long the handler works before it first asks, in each of its runs. */
   readonly setupMs?: number;
   readonly inStep?: true;
-  /** The call never returns, and ignores its signal. */
-  readonly hangs?: true;
+  /** The call ignores its signal, and outlives its job: by half a lease, or for ever. */
+  readonly hangs?: "for a while" | "for ever";
 }
 
 export interface Add {
@@ -66,6 +66,9 @@ export const QUIET_LANE = "quiet";
 
 /** How long a handler may outlive its timeout, and how much longer than its calls that timeout is. */
 export const GRACE_MS = 300;
+
+/** The limiters' `lease`. */
+export const LEASE_MS = 3000;
 
 /** Names the copy of a limiter that a need refers to. */
 export function lineOf({ limiter, key }: Need): string {

@@ -5,6 +5,8 @@
  * host reports the start.
  */
 
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { limiterKeys } from "../../permits/limiter-keys.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import type { Attempt } from "../attempt/attempt.ts";
@@ -74,6 +76,11 @@ export class HostedRun {
     if (target === "limiter") return this.#worker.lines.hostOf(this.#attempt);
     this.#children ??= new AttemptChildren(this.#worker, this.#attempt);
     return this.#children;
+  }
+
+  /** Releases a limiter's permit whose function has died with its sandbox. If that fails, the permit expires. */
+  releasePermit(line: Bytes, permit: Bytes): void {
+    this.#worker.engine.act("PERMIT", limiterKeys(line), [permit, "0", "0"]).catch(() => {});
   }
 
   /** Creates the worker's side of the job's steps. */

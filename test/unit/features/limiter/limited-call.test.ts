@@ -1,16 +1,17 @@
 /** What becomes of a call and its permit when its job is suspended, abandoned or only replayed. */
 
 import { expect, it } from "vitest";
+import { noteStepInPermits } from "../../../../src/features/permits/enclosing-permits.ts";
 import { RequeueError } from "../../../../src/features/retry/control-error.ts";
 import { scriptedJob } from "./scripted-job.ts";
 
 const LIMITS = { concurrency: 1, rate: { max: 5, duration: "1h" }, maxWait: "1s" } as const;
 const hang = () => new Promise(() => {});
 
-it("a suspension releases the permit of a running call, which stays charged", async () => {
+it("a suspension releases the permit of a call that waits for a step, which stays charged", async () => {
   const { world, limiterOf, handler } = scriptedJob();
   const limiter = limiterOf("one", LIMITS);
-  void handler.call(limiter, hang);
+  void handler.call(limiter, () => (noteStepInPermits(), hang()));
   await world.advance(0);
   await handler.suspend();
   expect(await limiter.status()).toMatchObject({ held: 0, remaining: [4] });
@@ -27,17 +28,18 @@ it("a call that waits during a suspension is not made, and is refunded", async (
   expect(await limiter.status()).toMatchObject({ held: 0, remaining: [5] });
 });
 
-it.each([0, 500])("an aborted call that hangs keeps its permit for the grace period of %i ms", async (graceMs) => {
+it.each([0, 500])("an aborted call that hangs keeps its permit for a grace of %i ms and a lease", async (graceMs) => {
   const { world, limiterOf, step } = scriptedJob();
   const limiter = limiterOf("one", LIMITS);
   const own = step({ graceMs: () => graceMs });
   void own.call(limiter, hang);
   await world.advance(0);
   own.abort();
-  // The grace period does not keep the process alive.
+  // The wait does not keep the process alive.
   await world.ports.clock.runUntilIdle({ limitMs: 1000 });
-  expect(await limiter.status()).toMatchObject({ held: Math.sign(graceMs) });
-  await world.advance(graceMs);
+  await world.advance(graceMs + 29_999);
+  expect(await limiter.status()).toMatchObject({ held: 1 });
+  await world.advance(1);
   expect(await limiter.status()).toMatchObject({ held: 0, remaining: [4] });
 });
 

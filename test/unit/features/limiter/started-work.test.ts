@@ -150,33 +150,6 @@ describe("several limits", () => {
   });
 });
 
-describe("a permit ends", () => {
-  const hang = () => new Promise(() => {});
-  it.each(["handler", "step"])("when its %s is abandoned", async (kind) => {
-    const { world, calls, call, work, queue, limiterOf } = setup({ concurrency: 1 });
-    const limiter = limiterOf();
-    await queue("a").addBulk(["hangs", "works"].map((name) => ({ name, data: 0 })));
-    const handler = ({ name }: { name: string }, context: Context) => {
-      const limited = () => limiter.run(context, () => (name === "hangs" ? hang() : call(name)));
-      return kind === "step" ? context.step.run("call", limited) : limited();
-    };
-    work("a", handler, { timeout: 1000, stopGrace: 500 });
-    await world.advance(3000);
-    expect(calls).toEqual([{ name: "works", at: 1500 }]);
-  });
-
-  it("when its worker shuts down", async () => {
-    const { world, work, add, limiterOf } = setup({ concurrency: 1 });
-    const limiter = limiterOf();
-    const [job] = await add("a", 1, 0);
-    const worker = work("a", (_, context) => limiter.run(context, hang));
-    await world.advance(10);
-    expect(await limiter.status()).toMatchObject({ held: 1, holders: [{ queue: "a", jobId: job!.id }] });
-    await Promise.all([worker.close({ timeout: 100 }), world.advance(200)]);
-    expect(await limiter.status()).toMatchObject({ held: 0, holders: [] });
-  });
-});
-
 describe("cost", () => {
   it("is charged to the rate, and cheap calls do not overtake an expensive one", async () => {
     const { world, calls, call, work, queue, limiterOf } = setup({ rate: { max: 10, duration: "1s" } });

@@ -389,7 +389,29 @@ describe("a limiter", () => {
     expect(results).toEqual([1, 2]);
   });
 
-  it("learns of its job, can extend the timeout, and releases permits before the sandbox would be killed", async () => {
+  it("keeps the permit of a call that hangs until its sandbox has been killed", async () => {
+    const main: Handler = (_, own) => limiter.run(own, hang);
+    const { world, engine, add } = await sandboxedWorker(main, { stopGrace: 1000, timeout: 100, attempts: 1 });
+    const limiter = new LimiterCore("api", borrowed(engine), { concurrency: 1 });
+    await add("main");
+    await world.advance(1090);
+    expect(await limiter.status()).toMatchObject({ held: 1 });
+    await world.advance(20);
+    expect(await limiter.status()).toMatchObject({ held: 0 });
+  });
+
+  it("keeps the permit of a call that outlives its job for one lease", async () => {
+    const main: Handler = (_, own) => Promise.race([limiter.run(own, hang), pause(100)]);
+    const { world, engine, add } = await sandboxedWorker(main);
+    const limiter = new LimiterCore("api", borrowed(engine), { concurrency: 1, lease: "3s" });
+    await add("main");
+    await world.advance(3090);
+    expect(await limiter.status()).toMatchObject({ held: 1 });
+    await world.advance(20);
+    expect(await limiter.status()).toMatchObject({ held: 0 });
+  });
+
+  it("learns of its job, and can extend the timeout", async () => {
     const main: Handler = async (_, own) => {
       const { host } = (own as JobContext)[CALLER_RUN];
       host.excuse(100);
@@ -399,7 +421,7 @@ describe("a limiter", () => {
     };
     const { world, results, id } = await started(main, { stopGrace: 1001, timeout: 100 }, { lane: "acme" });
     await world.advance(150);
-    expect(results).toEqual([["mail", id, "acme", 800, undefined, false, false]]);
+    expect(results).toEqual([["mail", id, "acme", 1001, undefined, false, false]]);
   });
 });
 
