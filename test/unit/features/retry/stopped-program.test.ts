@@ -1,0 +1,73 @@
+/** A program that the worker's own stop signal ends costs its job no attempt. */
+
+import { describe, expect, it } from "vitest";
+import { isStoppedProgram } from "../../../../src/features/retry/stopped-program.ts";
+import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
+import { snooze, UnrecoverableError } from "../../../../src/index.ts";
+import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
+import { VirtualWorld } from "../../../support/worlds/virtual-world.ts";
+import { sandboxedWorker } from "../../runtime/sandbox/simulated-sandboxes.ts";
+
+const failure = (members: object) => Object.assign(new Error("Command failed"), members);
+const TERMINATED = failure({ code: null, killed: false, signal: "SIGTERM" });
+
+it.each<[string, unknown, boolean]>([
+  ["execFile after SIGTERM", TERMINATED, true],
+  ["execFile after SIGINT", failure({ signal: "SIGINT" }), true],
+  ["execFile of a shell", failure({ code: 143 }), true],
+  ["execSync of a shell", failure({ status: 130 }), true],
+  ["execa on Windows", failure({ exitCode: 3_221_225_786 }), true],
+  ["a wrapper", new Error("Cannot encode", { cause: TERMINATED }), true],
+  ["a handler's own message", new Error("ffmpeg ended with SIGTERM"), true],
+  ["FFmpeg", new Error("Command failed: ffmpeg\nExiting normally, received signal 15."), true],
+  ["an exit code of 1", failure({ code: 1, signal: null }), false],
+  ["SIGKILL", failure({ signal: "SIGKILL" }), false],
+  ["the timeout of execFile", failure({ signal: "SIGTERM", killed: true }), false],
+  ["the timeout of execSync", failure({ signal: "SIGTERM", code: "ETIMEDOUT" }), false],
+  ["the maxBuffer of execSync", failure({ signal: "SIGTERM", code: "ENOBUFS" }), false],
+  ["a wrapped timeout of execa", new Error("SIGTERM", { cause: failure({ timedOut: true }) }), false],
+  ["a rejection", new UnrecoverableError("SIGTERM", { cause: TERMINATED }), false],
+  ["a snooze", Object.assign(snooze(1), { cause: TERMINATED }), false],
+  ["null", null, false],
+])("the error of %s is that of a stopped program: %#", (_, error, expected) => {
+  expect(isStoppedProgram(error)).toBe(expected);
+});
+
+type Program = () => Promise<never>;
+
+const HANDLERS: Record<string, (program: Program) => Handler> = {
+  "a handler": (program) => program,
+  "a step": (program) => (_, { step }) => step.run("encode", program),
+  "a workflow between its steps": (program) => (_, { step }) => step.run("load", () => 1).then(program),
+};
+
+/** The program ends after a second. */
+const SHUTDOWNS = [
+  { closesAt: 900, error: TERMINATED, expected: { state: "pending", failures: 0 } },
+  { closesAt: 1400, error: TERMINATED, expected: { state: "pending", failures: 0 } },
+  { closesAt: 3000, error: TERMINATED, expected: { state: "dead" } },
+  { closesAt: 900, error: failure({ code: 1 }), expected: { state: "dead" } },
+];
+
+describe.each(Object.entries(HANDLERS))("the job of %s", (_, handlerOf) => {
+  const title = "is $expected.state if its program ends with $error.signal, and its worker closes at $closesAt ms";
+
+  it.each(SHUTDOWNS)(title, async ({ closesAt, error, expected }) => {
+    const world = new VirtualWorld().closeWithTest();
+    const queue = world.openQueue("videos");
+    const { id } = await queue.add("encode", {}, { attempts: 1 });
+    const worker = world.startWorker("videos", handlerOf(() => world.pause(1000).then(() => Promise.reject(error))));
+    await world.advance(closesAt);
+    await Promise.all([worker.close(), world.advance(5000)]);
+    expect(await queue.getJob(id)).toMatchObject(expected);
+  });
+
+  it.each(SHUTDOWNS)(`in a sandbox ${title}`, async ({ closesAt, error, expected }) => {
+    const program: Program = () => new Promise((_, reject) => nodePorts().clock.after(1000, () => reject(error)));
+    const { world, worker, queue, add } = await sandboxedWorker(handlerOf(program));
+    const id = await add("encode", {}, { attempts: 1 });
+    await world.advance(closesAt);
+    await Promise.all([worker.close(), world.advance(5000)]);
+    expect(await queue.getJob(id)).toMatchObject(expected);
+  });
+});
