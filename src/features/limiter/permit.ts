@@ -171,7 +171,9 @@ export class Permit {
     return this.#ending;
   }
 
-  /** Ends it one lease after its job stops, which is in `stopsInMs`, in case its function hangs. The first call counts. */
+  /**
+   * Ends it one lease after its job stops, which is in `stopsInMs`, in case its function hangs. The first call counts.
+   */
   endAfterLease(stopsInMs: number): void {
     const { engine, settings } = this.source;
     if (this.hasEnded) return;

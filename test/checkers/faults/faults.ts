@@ -81,9 +81,7 @@ export const FAULTS = {
   "errors are stored unencrypted": [
     ["features/payload/stored-texts.ts", 'this.#writer === undefined || text === ""', "true"],
   ],
-  "HTTP callers get any error's message": [
-    ["api/client-error.ts", 'if (isRejection(error) ||', "if (true ||"],
-  ],
+  "HTTP callers get any error's message": [["api/client-error.ts", "if (isRejection(error) ||", "if (true ||"]],
 
   // Full servers.
   "a write that waits in line is timed": [

@@ -6,9 +6,9 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { limiterKeys } from "../../permits/limiter-keys.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
+import { limiterKeys } from "../../permits/limiter-keys.ts";
 import type { Attempt } from "../attempt/attempt.ts";
 import type { WorkerJob } from "../attempt/worker-job.ts";
 import type { Workflows } from "../attempt/workflows.ts";

@@ -11,7 +11,10 @@ const hang = () => new Promise(() => {});
 it("a suspension releases the permit of a call that waits for a step, which stays charged", async () => {
   const { world, limiterOf, handler } = scriptedJob();
   const limiter = limiterOf("one", LIMITS);
-  void handler.call(limiter, () => (noteStepInPermits(), hang()));
+  void handler.call(limiter, () => {
+    noteStepInPermits();
+    return hang();
+  });
   await world.advance(0);
   await handler.suspend();
   expect(await limiter.status()).toMatchObject({ held: 0, remaining: [4] });

@@ -1,8 +1,8 @@
 /** A permit is held until its function has ended, or for the limiter's lease after its job has stopped. */
 
 import { describe, expect, it } from "vitest";
-import { BatchWorker, Limiter } from "../../../../src/index.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
+import { BatchWorker, Limiter } from "../../../../src/index.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
 import { setup } from "./limiter-fixture.ts";
 

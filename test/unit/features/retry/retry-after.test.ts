@@ -48,6 +48,8 @@ it.each([
   { $response: { headers: { "retry-after": "7" } } },
   { lastError: { responseHeaders: { "retry-after": "7" } } },
   { cause: { headers: { "retry-after": "7" } } },
+  { cause: { cause: { response: { headers: { "retry-after": "7" } } } } },
+  { errors: [null, "text", { headers: { "retry-after": "7" } }] },
 ])("finds the header in an error with %j", (members) => {
   expect(waitOf(Object.assign(new Error("429"), members))).toBe(7000);
 });
@@ -65,6 +67,8 @@ it.each<[unknown, number, boolean]>([
   ["2m", 120_000, false],
   [5000, 5000, false],
   [new Date(NOW + 2 * DAY_MS), 2 * DAY_MS, false],
+  [Temporal.Duration.from({ minutes: 2 }), 120_000, false],
+  [Temporal.Instant.fromEpochMilliseconds(NOW + 5000), 5000, false],
   ["2030-03-03T00:00:00Z", 2 * DAY_MS, false],
 ])("all three read %o as %i ms, and as a provider's wait: %s", async (given, ms, isAsked) => {
   const world = createTestWorld({ now: NOW });

@@ -37,8 +37,14 @@ type Program = () => Promise<never>;
 
 const HANDLERS: Record<string, (program: Program) => Handler> = {
   "a handler": (program) => program,
-  "a step": (program) => (_, { step }) => step.run("encode", program),
-  "a workflow between its steps": (program) => (_, { step }) => step.run("load", () => 1).then(program),
+  "a step":
+    (program) =>
+    (_, { step }) =>
+      step.run("encode", program),
+  "a workflow between its steps":
+    (program) =>
+    (_, { step }) =>
+      step.run("load", () => 1).then(program),
 };
 
 /** The program ends after a second. */
@@ -56,7 +62,10 @@ describe.each(Object.entries(HANDLERS))("the job of %s", (_, handlerOf) => {
     const world = new VirtualWorld().closeWithTest();
     const queue = world.openQueue("videos");
     const { id } = await queue.add("encode", {}, { attempts: 1 });
-    const worker = world.startWorker("videos", handlerOf(() => world.pause(1000).then(() => Promise.reject(error))));
+    const worker = world.startWorker(
+      "videos",
+      handlerOf(() => world.pause(1000).then(() => Promise.reject(error))),
+    );
     await world.advance(closesAt);
     await Promise.all([worker.close(), world.advance(5000)]);
     expect(await queue.getJob(id)).toMatchObject(expected);
