@@ -1,13 +1,13 @@
 /** Calls a function under permits, and ends them with the function, or one lease after its job has stopped. */
 
 import { tolerateRejection } from "../../core/engine/rejection-ports.ts";
+import { onAbort } from "../../core/support/abort.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { enclosingPermits, runInsidePermits } from "../permits/enclosing-permits.ts";
 import { CALLER_RUN, type CallerRun } from "../permits/limiter-host.ts";
 import { RequeueError } from "../retry/control-error.ts";
 import type { Caller } from "./acquire-for.ts";
 import { type Grant, isBatchContext, JobPermits } from "./job-permits.ts";
-import { onAbort } from "./on-abort.ts";
 import type { Permit } from "./permit.ts";
 import { createTicket } from "./request-order.ts";
 

@@ -3,6 +3,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { statusOf } from "../../core/engine/node-status.ts";
 import type { Timer } from "../../core/engine/ports.ts";
+import { onAbort } from "../../core/support/abort.ts";
 import type { SignalLike } from "../../core/support/signal.ts";
 import type { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { timeoutAfter } from "../../core/support/timeout-after.ts";
@@ -15,7 +16,6 @@ import { limiterKeys, parseLine, requestKeys } from "../permits/limiter-keys.ts"
 import { readLimiterStatus } from "../permits/limiter-status.ts";
 import type { ExtraTurns } from "./extra-turns.ts";
 import type { LimiterSettings } from "./limiter-options.ts";
-import { onAbort } from "./on-abort.ts";
 
 /** Renewals per lease period, so that one failure does not lose the permit. */
 const RENEWALS_PER_LEASE = 3;

@@ -173,7 +173,7 @@ export const WITHOUT_SIGNAL: Record<string, string> = {
     Queue.pause Queue.resume Queue.isPaused Queue.pauseWorker Queue.resumeWorker Queue.setHistory Queue.setLimits
     Queue.limits Queue.setRetention Queue.retention Queue.keepEvents Queue.keptEvents Queue.setOrder Queue.order
     Lane.pause Lane.resume Lane.limit Lane.maxWaiting Lane.ordered Lane.rate Lane.weight AcrossQueues.pause
-    AcrossQueues.resume Limiter.pauseFor EventStream.archived EventStream.setArchived`,
+    AcrossQueues.resume Limiter.pauseFor Limiter.resume EventStream.archived EventStream.setArchived`,
   "returns a summary of bounded size": `
     Queue.getOverview Queue.getJobCounts Queue.getBlockedCount Queue.getBlockedCounts Queue.getRetryingCount
     Queue.getMemory Queue.count Queue.getRunnableCount Queue.oldestPendingAge Queue.getProblems Queue.getHistoryHealth

@@ -1,3 +1,0 @@
-/** Watches an abort signal. */
-
-export { onAbort } from "../../core/support/abort.ts";
