@@ -85,15 +85,19 @@ export const gcapScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "backlog_scheduler",
-    contract: "An occurrence that meets a cap is skipped with the reason `backlog`, and a manual run is rejected.",
+    contract:
+      "At a cap, an occurrence passes if its scheduler's jobs have finished, and is otherwise skipped with the " +
+      "reason `backlog`. A manual run is rejected.",
     async run(t) {
       await t.enqueued();
       await new TenantScene(t).set({ maxWaiting: 1 });
-      const firstAtMs = await t.port.serverNow();
+      const firstAtMs = (await t.port.serverNow()) - 10;
       await t.repeats.put(t.queue, "s", { everyMs: 3_600_000, template: "p", firstAtMs, pairs: ["name", "n"] });
-      const [id, manual] = t.ids(2);
+      const [first, id, manual] = t.ids(3);
       const keys = (job: string) => [t.key("cron"), t.key("cron:s"), t.row(job), t.base];
-      same(await t.engine.act("FIRE", keys(id), ["s", id, String(firstAtMs), ""]), 2, "the reply");
+      const [due, next] = [String(firstAtMs), String(firstAtMs + 1)];
+      same(await t.engine.act("FIRE", keys(first), ["s", first, due, next]), 1, "the reply without an unfinished job");
+      same(await t.engine.act("FIRE", keys(id), ["s", id, next, ""]), 2, "the reply with one");
       same(await t.command("HMGET", t.key("cron:s"), "skipped", "skip_why"), ["1", "backlog"], "the record");
       same(await t.rejection("FIRENOW", keys(manual), ["s", manual]), "EMQBACKLOG the queue is full", "the error");
       const scene = new TenantScene(t);

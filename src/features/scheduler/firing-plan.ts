@@ -28,11 +28,11 @@ export interface FiringPolicy {
   readonly jitter?: number;
   /** The scheduler's group, which has no effect on firing; see scheduler-group.ts. */
   readonly group?: string;
-  /** The last change of time zone, if the rule has not changed otherwise since. */
+  /** The last change of time zone or time of day, if the rule has not changed otherwise since. */
   readonly moved?: ZoneMove;
 }
 
-/** At the server time `at`, a change of time zone moved the next occurrence from `from` to `to`. */
+/** At the server time `at`, a change of time zone or time of day moved the next occurrence from `from` to `to`. */
 export interface ZoneMove {
   readonly at: number;
   readonly from: number;

@@ -1,8 +1,9 @@
 /**
  * Decides where a scheduler goes on after an upsert or a pause, so that no run is repeated or skipped.
  *
- * - With the same rule, the next occurrence and the count of jobs stay.
+ * - With the same rule, the next occurrence and the count of jobs stay. A start that only says "now" is no change.
  * - If only the time zone changes, the next occurrence keeps its local time, and the count goes on.
+ * - With a new time of day, the next occurrence is the nearest one, and the count goes on unless the limit changes.
  * - Any other rule starts now, and counts its jobs from 0.
  *
  * These functions only compute. scheduler-writer.ts first fires what the old rule owes, and then stores the result.
@@ -14,9 +15,11 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { ENDED_AT } from "../../protocol/shared-values.ts";
 import { LATE_MS_MAX, lastMove, policyOf, type ZoneMove } from "./firing-plan.ts";
+import { isPresent, withKeptLocalTime, withKeptStart } from "./kept-start.ts";
 import { Recurrence, readRule } from "./recurrence.ts";
 import { type ShownRepeat, type UpsertMode, wholeOf } from "./repeat-commands.ts";
 import type { RepeatPlan } from "./scheduler-options.ts";
+import { hasSameDays, nearestOccurrence } from "./time-of-day.ts";
 import { hasSameLocalTimes, movedOccurrence } from "./zone-change.ts";
 
 /** What an upsert stores. */
@@ -36,33 +39,58 @@ export interface ScheduleChange {
 interface Before {
   readonly old: Recurrence;
   readonly nowMs: number;
+  /** False if the caller asks to start again right now, which is no mere new time of day. */
+  readonly mayRetime: boolean;
 }
 
-/** How a schedule with the same local times goes on. */
+/** How a schedule with the same period goes on. */
 interface Continuation extends Pick<ScheduleChange, "mode" | "firstAtMs"> {
   readonly moved?: ZoneMove | undefined;
+  readonly isRestart?: boolean;
 }
 
-/** Plans the upsert of `wanted` at a server time. */
-export function scheduleChange(stored: ShownRepeat | undefined, wanted: RepeatPlan, serverMs: number): ScheduleChange {
+/** The time of an upsert on two clocks. The caller's is the one that `new Date()` has read. */
+export interface UpsertTime {
+  readonly serverMs: number;
+  readonly callerMs: number;
+}
+
+/** Plans the upsert of `wanted`. */
+export function scheduleChange(stored: ShownRepeat | undefined, wanted: RepeatPlan, time: UpsertTime): ScheduleChange {
+  const { serverMs, callerMs } = time;
   const storedRule = stored && readRule(stored.record.get("rule") ?? "");
   // An upsert must be able to replace a rule that cannot be read.
   const old = storedRule instanceof Recurrence ? storedRule : undefined;
   // A worker may have fired since the time was read, and on a cluster another node's clock may have supplied it.
   const lastSlotMs = wholeOf(stored?.record.get("last_slot")) ?? 0;
   const nowMs = lastSlotMs > serverMs + LATE_MS_MAX ? serverMs : Math.max(serverMs, lastSlotMs);
-  const plan = withKeptLocalTime(wanted, old);
+  const startsNow = isPresent(wanted, callerMs);
+  const isRunning = stored !== undefined && keptOccurrence(stored) !== ENDED_AT;
+  const keepsStart = startsNow && isRunning && !wanted.isImmediate;
+  const plan = keepsStart ? withKeptStart(wanted, old) : withKeptLocalTime(wanted, old);
   const { recurrence, policy, isImmediate } = plan;
-  if (stored === undefined || old === undefined || !hasSameLocalTimes(old.rule, recurrence.rule)) {
+  const mayRetime = !(startsNow && isImmediate);
+  const kept = stored && old && continuation(stored, plan, { old, nowMs, mayRetime });
+  if (kept === undefined) {
     // What an unreadable rule owes cannot be fired from here.
     const mode = old === undefined && !isImmediate ? "amend" : "replace";
-    const startMs = stored === undefined ? startInProgress(plan, nowMs) : undefined;
+    const isNew = stored === undefined || (old !== undefined && isUnused(stored));
+    const startMs = isNew ? startInProgress(plan, nowMs) : undefined;
     const firstAtMs = startMs ?? (isImmediate ? nowMs : (recurrence.next(nowMs) ?? ENDED_AT));
     return { mode, isRestart: true, plan, firstAtMs, old };
   }
-  const isSameRule = stored.record.get("rule") === bytesOf(JSON.stringify(recurrence.rule));
-  const { moved, ...next } = (isSameRule ? afterSameRule : afterMove)(stored, plan, { old, nowMs });
-  return { ...next, isRestart: false, plan: moved ? { ...plan, policy: { ...policy, moved } } : plan, old };
+  const { moved, isRestart = false, ...next } = kept;
+  return { ...next, isRestart, plan: moved ? { ...plan, policy: { ...policy, moved } } : plan, old };
+}
+
+/** Returns `undefined` for a new schedule, which has no run to take over. */
+function continuation(stored: ShownRepeat, plan: RepeatPlan, before: Before): Continuation | undefined {
+  const [old, { rule }] = [before.old.rule, plan.recurrence];
+  if (stored.record.get("rule") === bytesOf(JSON.stringify(rule))) return afterSameRule(stored, plan, before);
+  if (hasSameLocalTimes(old, rule)) return afterMove(stored, plan, before);
+  // Nothing goes on after a used limit, so the caller must learn that a new plan needs a new ID.
+  const isRetimed = before.mayRetime && runsLeft(stored) > 0 && hasSameDays(old, rule);
+  return isRetimed ? afterNewTime(stored, plan, before) : undefined;
 }
 
 /**
@@ -97,9 +125,32 @@ function afterMove(stored: ShownRepeat, { recurrence }: RepeatPlan, { old, nowMs
     return { mode: "move", firstAtMs: recurrence.next(hasSkippedAhead ? from - 1 : nowMs) ?? ENDED_AT };
   }
   const to = movedOccurrence(from, old, recurrence) ?? ENDED_AT;
-  // A paused scheduler can be moved again while its next run is in the past.
-  const earlier = from > nowMs ? undefined : lastMove(policyOf(stored.record.get("policy")), nowMs);
-  return { mode: "move", firstAtMs: to, moved: { at: nowMs, from: earlier?.from ?? from, to } };
+  return { mode: "move", firstAtMs: to, moved: recordedMove(stored, { at: nowMs, from, to }) };
+}
+
+function afterNewTime(stored: ShownRepeat, plan: RepeatPlan, { old, nowMs }: Before): Continuation | undefined {
+  // A rule that only starts later has no run to take over, unless an earlier move has handed it one.
+  if ((old.rule.start ?? 0) > nowMs && !lastMove(policyOf(stored.record.get("policy")), nowMs)) return undefined;
+  const from = upcomingOccurrence(stored, old, nowMs);
+  const nearest = from === ENDED_AT ? undefined : nearestOccurrence(from, old, plan.recurrence);
+  if (nearest === undefined) return undefined;
+  // A schedule that is corrected before its first run has none to repeat.
+  const to = isUnused(stored) ? Math.min(nearest, plan.recurrence.next(nowMs) ?? ENDED_AT) : nearest;
+  // Another limit may be the number of runs that are left, as for any new schedule.
+  const isRestart = wholeOf(stored.record.get("limit")) !== plan.limit;
+  const moved = recordedMove(stored, { at: nowMs, from, to });
+  return { mode: isRestart ? "replace" : "move", isRestart, firstAtMs: to, moved };
+}
+
+/** A paused scheduler can be moved again while its next run is in the past. That run keeps its first time. */
+function recordedMove({ record }: ShownRepeat, move: ZoneMove): ZoneMove {
+  const earlier = move.from > move.at ? undefined : lastMove(policyOf(record.get("policy")), move.at);
+  return { ...move, from: earlier?.from ?? move.from };
+}
+
+/** Whether a scheduler has neither run nor skipped an occurrence. */
+function isUnused({ record }: ShownRepeat): boolean {
+  return !record.has("last_slot") && !record.has("skip_slot");
 }
 
 /** The next occurrence whose time has not passed, as if the scheduler were neither paused nor ended. */
@@ -140,13 +191,4 @@ export function assertLimitKept(id: string, stored: ShownRepeat, { limit = ENDED
       "To start again, remove the scheduler first or use a new ID.",
     { details: { id, option: "limit", left } },
   );
-}
-
-/** A start that is a timestamp names another local time in each zone. A calendar interval keeps the one that it has. */
-function withKeptLocalTime(plan: RepeatPlan, old: Recurrence | undefined): RepeatPlan {
-  const { rule } = plan.recurrence;
-  const local = old?.rule.local;
-  if (plan.hasLocalStart || rule.local === undefined || local === undefined || rule.start !== old?.rule.start)
-    return plan;
-  return { ...plan, recurrence: new Recurrence({ ...rule, local }) };
 }

@@ -68,7 +68,7 @@ async function* plans(place: FiringPlace, { id, plan }: SchedulerWrite): AsyncGe
       readServerNow(place.engine),
     ]);
     startMs ??= nowMs;
-    const change = scheduleChange(stored, plan, nowMs);
+    const change = scheduleChange(stored, plan, { serverMs: nowMs, callerMs: place.engine.ports.clock.now() });
     if (stored === undefined) {
       yield { ...change, seen: { rev: 0, nextAtMs: undefined } };
       continue;

@@ -8,7 +8,6 @@ import { DAY_MS } from "../../core/support/duration.ts";
 import { calendarInterval, calendarText } from "./cron/calendar-interval.ts";
 import { TimeZone } from "./cron/time-zone.ts";
 import { Recurrence, type RecurrenceRule } from "./recurrence.ts";
-import { fromLocalMs } from "./schedule-date.ts";
 
 /** Whether two rules have the same local times, and so differ at most in their zone, `dst` or spelling. */
 export function hasSameLocalTimes(old: RecurrenceRule, rule: RecurrenceRule): boolean {
@@ -26,7 +25,7 @@ export function movedOccurrence(atMs: number, from: Recurrence, to: Recurrence):
   // If both readings of a repeated time run, the first of them may have done so already.
   const isUnmoved = from.repeated === "both" && oldMs + zone.offsetAt(oldMs) === localMs;
   // The first run keeps its local time too, even if that is now before a start that was given as a timestamp.
-  const movedMs = new Recurrence(unbounded).next((isUnmoved ? oldMs : fromLocalMs(localMs, zone)) - 1);
+  const movedMs = new Recurrence(unbounded).next((isUnmoved ? oldMs : zone.timestampOf(localMs)) - 1);
   return movedMs === undefined ? undefined : movedMs + offset;
 }
 
@@ -51,8 +50,11 @@ function localStart(rule: RecurrenceRule): number {
   return local ?? (start === undefined ? Number.NaN : start + zoneOf(rule).offsetAt(start));
 }
 
-/** Whole days in ms equal the same days in a zone, because `every: "1d"` becomes those when it gains a `tz`. */
-function periodOf({ every, pattern }: RecurrenceRule): string | undefined {
+/**
+ * Names an interval or pattern. Whole days in ms equal the same days in a zone, because `every: "1d"` becomes those
+ * when it gains a `tz`.
+ */
+export function periodOf({ every, pattern }: RecurrenceRule): string | undefined {
   const interval = every === undefined ? calendarInterval(calendarText(pattern)) : { days: every / DAY_MS, months: 0 };
   return interval === undefined ? pattern : `${interval.months}/${interval.days}`;
 }

@@ -7,6 +7,8 @@
  */
 
 import { DAY_MS } from "../../../core/support/duration.ts";
+import { temporalAsText } from "../../../core/support/time-values.ts";
+import { assertTemporal, localMsOf, plainTime } from "./plain-time.ts";
 
 /** Searches end at the last second of the year 9998. */
 export const CALENDAR_END_MS = 253_370_764_799_000;
@@ -31,7 +33,8 @@ export interface LocalTimes {
 
 /** Parses 1 to 9999 of one calendar unit; `undefined` for any other value. */
 export function calendarInterval(every: unknown): CalendarInterval | undefined {
-  const [, count, unit] = (typeof every === "string" ? TEXT.exec(every.trim()) : null)?.filter(Boolean) ?? [];
+  const text = temporalAsText(every);
+  const [, count, unit] = (typeof text === "string" ? TEXT.exec(text.trim()) : null)?.filter(Boolean) ?? [];
   if (unit === undefined) return undefined;
   const length = Number(count) * (/^w/i.test(unit) ? 7 : /^y/i.test(unit) ? 12 : 1);
   return /^[dw]/i.test(unit) ? { days: length, months: 0 } : { days: 0, months: length };
@@ -45,21 +48,17 @@ export function calendarText(pattern: unknown): string | undefined {
 
 /** The local times of an interval, of which the first is `startMs`. */
 export function calendarTimes({ days, months }: CalendarInterval, startMs: number): LocalTimes {
-  const timeAt = (index: number): number => addMonths(startMs, index * months) + index * days * DAY_MS;
+  if (months > 0) assertTemporal("An interval of months");
+  const timeAt = (index: number): number =>
+    months > 0 ? localMsOf(plainTime(startMs).add({ months: index * months })) : startMs + index * days * DAY_MS;
   return {
     isEveryHour: false,
     nextAfter(localMs) {
       // No month is longer than 31 days, so this estimate is never too late.
       let index = Math.max(0, Math.floor((localMs - startMs) / ((days + months * 31) * DAY_MS)));
-      while (timeAt(index) <= localMs) index++;
-      return timeAt(index) <= CALENDAR_END_MS ? timeAt(index) : undefined;
+      let nextMs = timeAt(index);
+      while (nextMs <= localMs) nextMs = timeAt(++index);
+      return nextMs <= CALENDAR_END_MS ? nextMs : undefined;
     },
   };
-}
-
-function addMonths(ms: number, months: number): number {
-  const date = new Date(ms);
-  // Day 0 is the last day of the month before.
-  date.setUTCMonth(date.getUTCMonth() + months + 1, 0);
-  return date.setUTCDate(Math.min(new Date(ms).getUTCDate(), date.getUTCDate()));
 }

@@ -1,5 +1,5 @@
 /**
- * Models a time zone as segments with a constant UTC offset, using the platform's zone data.
+ * Models a time zone as segments with a constant UTC offset, using Temporal.
  *
  * Skipped and repeated local times only occur at segment boundaries, where recurrence.ts handles them.
  */
@@ -7,6 +7,7 @@
 import { nearestName } from "../../../core/support/option-check.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { assertTemporal, plainTime } from "./plain-time.ts";
 import { sharedByText } from "./shared-by-text.ts";
 
 /** A time range with a constant offset, from `fromMs` (inclusive) to `toMs` (exclusive). */
@@ -20,100 +21,80 @@ export interface ZoneSegment {
   readonly afterMs: number;
 }
 
-/** Fixed-size blocks bound the cost of a lookup. */
-const BLOCK_MS = 32 * 86_400_000;
+/** What the schedules of one zone share. */
+interface ZoneData {
+  /** Temporal's name for the zone. */
+  readonly id: string;
+  /** The segment of the latest lookup, in which nearly all others are too. */
+  latest: ZoneSegment | undefined;
+}
 
-/** The sampling interval. No zone changes its offset and back within it. */
-const STEP_MS = 4 * 86_400_000;
+/** Where a zone's first segment starts and its last one ends: beyond every schedule, and within Temporal's range. */
+const EDGE_MS = 8e15;
 
-/** Cached blocks per zone: 22 years. */
-const BLOCKS_KEPT_MAX = 256;
+/** UTC has one segment, so that a schedule without a zone runs in a browser that lacks Temporal. */
+const ALL_OF_UTC: ZoneSegment = { fromMs: -Infinity, toMs: Infinity, offsetMs: 0, beforeMs: 0, afterMs: 0 };
 
-const OFFSET = /GMT(?:([+-])(\d{1,2}):(\d{2})(?::(\d{2}))?)?$/;
+/** The places of the `SystemV` zones that have summer time, by their hours behind UTC. */
+const SYSTEM_V_PLACES: Readonly<Record<string, string>> = {
+  4: "Halifax",
+  5: "New_York",
+  6: "Chicago",
+  7: "Denver",
+  8: "Los_Angeles",
+  9: "Anchorage",
+};
 
-/** A format takes tens of KB outside the heap. There are about 600 zone names. */
-const zoneDataOf = sharedByText(1000, (name) => ({
-  format: name === "UTC" ? undefined : formatOf(name),
-  blocks: new Map<number, readonly ZoneSegment[]>(),
-}));
+/** There are about 600 zone names. */
+const zoneDataOf = sharedByText<ZoneData>(1000, (name) =>
+  name === "UTC" ? { id: name, latest: ALL_OF_UTC } : { id: identifierOf(name), latest: undefined },
+);
 
 /** A time zone backed by the platform's zone data. */
 export class TimeZone {
-  readonly name: string;
-  readonly #format: Intl.DateTimeFormat | undefined;
-  readonly #blocks: Map<number, readonly ZoneSegment[]>;
+  readonly #data: ZoneData;
 
-  /** @throws EchoMQError `invalid_time_zone` for a name that the platform does not know. */
+  /** @throws EchoMQError `invalid_time_zone` for a name that the platform does not know, and `unsupported`. */
   constructor(name: string) {
-    this.name = name;
-    const { format, blocks } = zoneDataOf(name);
-    this.#format = format;
-    this.#blocks = blocks;
+    this.#data = zoneDataOf(name);
   }
 
   /** Local time minus UTC at a timestamp, in ms. */
   offsetAt(ms: number): number {
-    if (this.#format === undefined) return 0;
-    const [, sign, hours = "0", minutes = "0", seconds = "0"] = OFFSET.exec(this.#format.format(ms)) ?? [];
-    if (sign === undefined) return 0;
-    const size = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000;
-    return sign === "-" ? -size : size;
+    return this.segmentAt(ms).offsetMs;
   }
 
-  /** The segment containing a timestamp. Adjacent segments may have the same offset. */
+  /** The segment containing a timestamp. */
   segmentAt(ms: number): ZoneSegment {
-    const index = Math.floor(ms / BLOCK_MS);
-    const found = this.#blockAt(index).find((segment) => ms < segment.toMs);
-    if (found === undefined) throw new EchoMQError("internal", `The zone ${this.name} has no segment at ${ms}`);
-    return found;
+    const { latest } = this.#data;
+    if (latest !== undefined && latest.fromMs <= ms && ms < latest.toMs) return latest;
+    // A search leaves out a change at the very time from which it starts.
+    const fromMs = this.#at(ms + 1).getTimeZoneTransition("previous")?.epochMilliseconds ?? -EDGE_MS;
+    const toMs = this.#at(ms).getTimeZoneTransition("next")?.epochMilliseconds ?? EDGE_MS;
+    const offsetAt = (atMs: number): number => this.#at(atMs).offsetNanoseconds / 1e6;
+    const segment = { fromMs, toMs, offsetMs: offsetAt(ms), beforeMs: offsetAt(fromMs - 1), afterMs: offsetAt(toMs) };
+    this.#data.latest = segment;
+    return segment;
   }
 
-  #blockAt(index: number): readonly ZoneSegment[] {
-    const known = this.#blocks.get(index);
-    if (known !== undefined) return known;
-    if (this.#blocks.size >= BLOCKS_KEPT_MAX) this.#blocks.clear();
-    const segments = this.#segmentsOf(index * BLOCK_MS);
-    this.#blocks.set(index, segments);
-    return segments;
+  /** The timestamp of a local time: its first reading if it is repeated, and later by the gap if it is skipped. */
+  timestampOf(localMs: number): number {
+    const { id } = this.#data;
+    return id === "UTC" ? localMs : plainTime(localMs).toZonedDateTime(id).epochMilliseconds;
   }
 
-  #segmentsOf(startMs: number): ZoneSegment[] {
-    const endMs = startMs + BLOCK_MS;
-    const edges = [startMs];
-    for (let from = startMs; from < endMs; from += STEP_MS) {
-      // Check both sides of the block boundary to catch a change exactly on it.
-      const to = Math.min(from + STEP_MS, endMs - 1);
-      if (this.offsetAt(from) !== this.offsetAt(to)) edges.push(this.#changeBetween(from, to));
-    }
-    edges.push(endMs);
-    return edges.slice(0, -1).map((fromMs, at) => {
-      const toMs = edges[at + 1] ?? endMs;
-      return {
-        fromMs,
-        toMs,
-        offsetMs: this.offsetAt(fromMs),
-        beforeMs: this.offsetAt(fromMs - 1),
-        afterMs: this.offsetAt(toMs),
-      };
-    });
-  }
-
-  /** The first timestamp whose offset differs from that of `from`. */
-  #changeBetween(from: number, to: number): number {
-    const offset = this.offsetAt(from);
-    let [before, after] = [from, to];
-    while (after - before > 1) {
-      const middle = Math.floor((before + after) / 2);
-      if (this.offsetAt(middle) === offset) before = middle;
-      else after = middle;
-    }
-    return after;
+  #at(ms: number): Temporal.ZonedDateTime {
+    return Temporal.Instant.fromEpochMilliseconds(Math.floor(ms)).toZonedDateTimeISO(this.#data.id);
   }
 }
 
-function formatOf(name: string): Intl.DateTimeFormat {
+/** Temporal rejects `PST` and `SystemV/PST8PDT`, which stored schedules have and `Intl` accepts. */
+function identifierOf(name: string): string {
+  assertTemporal(`The time zone ${quote(name)}`);
   try {
-    return new Intl.DateTimeFormat("en-US", { timeZone: name, timeZoneName: "longOffset" });
+    const { timeZone } = new Intl.DateTimeFormat("en-US", { timeZone: name }).resolvedOptions();
+    const [, hours, summer] = /^SystemV\/\D+(\d+)(\D*)$/.exec(timeZone) ?? [];
+    return hours === undefined ? timeZone : summer ? `America/${SYSTEM_V_PLACES[hours]}` : `Etc/GMT+${hours}`;
   } catch (cause) {
     const nearest = nearestName(name, Intl.supportedValuesOf("timeZone"));
     const advice = nearest === undefined ? 'use a name such as "Europe/Berlin" or "UTC"' : `did you mean ${nearest}?`;

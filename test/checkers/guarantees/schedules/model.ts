@@ -32,15 +32,14 @@ export class Model {
   #upcoming: Occurrence[];
   #fired = 0;
   #isPaused = false;
+  /** Whether an occurrence has run or been skipped. */
+  #isUsed = false;
   /** A move at `atMs` has put runs in the past, the first of which was due at `wasMs`. */
   #early = { atMs: 0, wasMs: 0 };
 
   constructor(schedule: Schedule) {
     this.schedule = schedule;
-    // A new interval still owes a first run of the last 24 hours.
-    const isOwed = (atMs: number, index: number) =>
-      schedule.rule.kind === "interval" && index === 0 && atMs > START_MS - DAY;
-    this.#upcoming = occurrences(schedule).filter(({ atMs }, index) => atMs > START_MS || isOwed(atMs, index));
+    this.#upcoming = this.#fromNow(schedule);
   }
 
   get #left(): number {
@@ -71,6 +70,7 @@ export class Model {
       const due = this.#upcoming.filter(({ atMs }) => atMs <= this.nowMs).length;
       this.#upcoming.splice(0, Math.max(0, due - (typeof missed === "object" ? missed.all : 1)));
       const { atMs } = this.#upcoming.shift()!;
+      this.#isUsed = true;
       if (missed === "skip" && this.nowMs - atMs > MINUTE) continue;
       this.runs.push(atMs);
       this.#fired++;
@@ -86,13 +86,20 @@ export class Model {
       if (this.runs.length > before) this.seen.add("owed");
     }
     if (!isSameRule) {
-      if (this.runs.length > 0 && (schedule.limit ?? Infinity) > this.#left) {
+      const nearest = this.#nearestAtNewTime(schedule);
+      const keepsCount = nearest !== undefined && schedule.limit === this.schedule.limit;
+      if (!keepsCount && this.runs.length > 0 && (schedule.limit ?? Infinity) > this.#left) {
         this.seen.add("refused");
         return false;
       }
-      this.#fired = 0;
-      this.#early = { atMs: 0, wasMs: 0 };
-      this.#upcoming = occurrences(schedule).filter(({ atMs }) => atMs > this.nowMs);
+      if (!keepsCount) this.#fired = 0;
+      if (nearest === undefined) {
+        this.#early = { atMs: 0, wasMs: 0 };
+        this.#upcoming = this.#fromNow(schedule);
+      } else {
+        this.seen.add("a new time of day");
+        this.#goOnWith(schedule, ({ atMs }) => atMs >= nearest || (!this.#isUsed && atMs > this.nowMs));
+      }
     } else if (schedule.tz !== this.schedule.tz) this.#move(schedule);
     else if (this.#left === 0) this.#dropPassed();
     this.schedule = schedule;
@@ -112,16 +119,42 @@ export class Model {
   skip(): boolean {
     const maySkip = !this.#isPaused && this.#left > 0 && this.schedule.rule.kind !== "hourly";
     if (maySkip) this.#upcoming.shift();
+    this.#isUsed ||= maySkip;
     return maySkip;
   }
 
   #move(schedule: Schedule): void {
     this.seen.add(this.#isPaused ? "moved while paused" : this.#left === 0 ? "moved after its end" : "moved");
     this.#dropPassed();
-    const { atMs, localMs } = this.#next;
+    const { localMs } = this.#next;
     const isHourly = schedule.rule.kind === "hourly";
-    this.#upcoming = occurrences(schedule).filter((one) => (isHourly ? one.atMs > this.nowMs : one.localMs >= localMs));
+    this.#goOnWith(schedule, (one) => (isHourly ? one.atMs > this.nowMs : one.localMs >= localMs));
+  }
+
+  #goOnWith(schedule: Schedule, isUpcoming: (one: Occurrence) => boolean): void {
+    const { atMs } = this.#next;
+    this.#upcoming = occurrences(schedule).filter(isUpcoming);
     this.#early = { atMs: this.nowMs, wasMs: atMs > this.nowMs ? atMs : this.#early.wasMs };
+  }
+
+  /** The time that takes the next run's place, if the new schedule is the old one at another time of day. */
+  #nearestAtNewTime(schedule: Schedule): number | undefined {
+    const days = daysBetweenRuns(schedule.rule);
+    const hasBegun = occurrences(this.schedule)[0]!.atMs <= this.nowMs || this.#early.atMs > 0;
+    if (days === undefined || days !== daysBetweenRuns(this.schedule.rule) || this.#left === 0 || !hasBegun) return;
+    this.#dropPassed();
+    const next = this.#next;
+    const distance = ({ atMs }: Occurrence) => Math.abs(atMs - next.atMs);
+    const datesApart = ({ localMs }: Occurrence) =>
+      Math.abs(Math.floor(localMs / DAY) - Math.floor(next.localMs / DAY));
+    const near = occurrences(schedule).filter((one) => distance(one) < DAY);
+    return near.toSorted((a, b) => distance(a) - distance(b) || datesApart(a) - datesApart(b))[0]?.atMs;
+  }
+
+  /** The runs of a new schedule. Until the scheduler is used, an interval owes a first run of the last 24 hours. */
+  #fromNow(schedule: Schedule): Occurrence[] {
+    const owesFirst = schedule.rule.kind === "interval" && !this.#isUsed;
+    return occurrences(schedule).filter(({ atMs }, index) => atMs > this.nowMs - (owesFirst && index === 0 ? DAY : 0));
   }
 
   /** Drops the runs whose time has passed during a pause, or after the end. */
@@ -140,6 +173,12 @@ function occurrences({ rule, tz }: Schedule): Occurrence[] {
   return hours
     .map((atMs) => ({ atMs, localMs: atMs + (atMs < changeMs ? before : after) * HOUR }))
     .filter(({ localMs }) => matches(rule, localMs));
+}
+
+/** `undefined` for a rule with several times a day. */
+function daysBetweenRuns(rule: Rule): number | undefined {
+  if (rule.kind === "interval") return rule.days;
+  return rule.kind === "daily" && rule.hours.length === 1 ? 1 : undefined;
 }
 
 function matches(rule: Rule, localMs: number): boolean {

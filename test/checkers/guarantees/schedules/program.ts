@@ -1,4 +1,4 @@
-/** Programs that change one scheduler through outages, pauses and moves between time zones. */
+/** Programs that change one scheduler through outages, pauses, and moves to other times and zones. */
 
 import { Draw } from "../../runner/draw.ts";
 
@@ -63,6 +63,7 @@ export function programFor(seed: number): Program {
       { op: "upsert", change: { tz: tz() } },
       { op: "upsert", change: draw.oneOf({}, { limit: limit() }, { missed: missed() }, { tz: tz(), limit: limit() }) },
       { op: "upsert", change: { rule: rule(), ...draw.oneOf({}, { tz: tz(), missed: missed() }, { limit: limit() }) } },
+      { op: "upsert", change: { rule: { kind: "daily", hours: [draw.int(4, 23)] } } },
       { op: draw.oneOf("start", "stop") },
       { op: draw.oneOf("pause", "resume", "resume", "skip") },
     );

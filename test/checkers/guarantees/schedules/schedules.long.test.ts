@@ -9,6 +9,7 @@ import { programFor } from "./program.ts";
 
 it("on the embedded engine", async () => {
   expect((await checkSeeds(randomSeeds(120), currentBuild())).map(String).sort()).toEqual([
+    "a new time of day",
     "moved",
     "moved after its end",
     "moved into the past",
@@ -18,11 +19,14 @@ it("on the embedded engine", async () => {
   ]);
 });
 
-it("the checker finds repeated or skipped runs", async () => {
-  // With a limit, the checker would first find that the limit is not kept.
-  const programs = randomSeeds(2000)
-    .map(programFor)
-    .filter((program) => !JSON.stringify(program).includes('"limit"'));
-  const checked = checkAll(programs, await plantedBuild("a new time zone restarts a schedule"));
-  await expect(checked).rejects.toThrow("A run is repeated or skipped");
-});
+it.each(["a new time zone restarts a schedule", "a new time of day restarts a schedule"] as const)(
+  "the checker finds that %s",
+  async (fault) => {
+    // With a limit, the checker would first find that the limit is not kept.
+    const programs = randomSeeds(2000)
+      .map(programFor)
+      .filter((program) => !JSON.stringify(program).includes('"limit"'));
+    const checked = checkAll(programs, await plantedBuild(fault));
+    await expect(checked).rejects.toThrow("A run is repeated or skipped");
+  },
+);

@@ -92,6 +92,7 @@ it.each<[Partial<RepeatOptions>, string]>([
 
 it("does not bill again when a later upsert has a start that has just passed", async () => {
   const { world, queue } = setup();
+  world.worker("billing", () => {});
   for (let restarts = 0; restarts < 3; restarts++) {
     await queue.upsertJobScheduler("ada", { every: "1 month", startDate: world.clock.now() - 5 });
     await world.advance("1h");

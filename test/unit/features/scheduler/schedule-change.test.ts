@@ -1,29 +1,13 @@
 /** A change of schedule neither repeats nor skips a run. The guarantee checker has the random programs. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { RepeatOptions } from "../../../../src/features/scheduler/scheduler-options.ts";
-import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
-import { HOUR, MINUTE, openSchedulerFixture, SECOND } from "./scheduler-fixture.ts";
+import { billingPlan, HOUR, MINUTE, openSchedulerFixture, SECOND } from "./scheduler-fixture.ts";
 
 const [BERLIN, NEW_YORK, TOKYO] = ["Europe/Berlin", "America/New_York", "Asia/Tokyo"];
 
-function setup(now = "2027-01-04T06:00Z") {
-  const world = createTestWorld({ now: Date.parse(now) });
-  onTestFinished(() => world.close());
-  const queue = world.queue("billing");
-  const runs: string[] = [];
-  const data: unknown[] = [];
-  const work = () =>
-    world.worker("billing", (job) => {
-      runs.push(job.scheduledAt?.toISOString().slice(5, 16) ?? "");
-      data.push(job.data);
-    });
-  const set = (repeat: RepeatOptions, payload = {}) => queue.upsertJobScheduler("plan", repeat, { data: payload });
-  return { clock: world.clock, queue, runs, data, work, set };
-}
-
 it("what is owed fires with the old rule, policy and data, and does not use the new limit", async () => {
-  const { clock, runs, data, work, set } = setup();
+  const { clock, runs, data, work, set } = billingPlan();
   await set({ pattern: "0 * * * *", missed: { all: 2 } }, { price: 1 });
   await clock.advance("3h40m");
   await set({ pattern: "30 * * * *", missed: "skip", limit: 1 }, { price: 2 });
@@ -40,7 +24,7 @@ describe("a change of only tz", () => {
     ["a pattern with a local start", { pattern: "0 9 4 * *", startDate: "2026-12-01" }],
     ["an offset", { pattern: "0 8 4 * *", offset: "1h" }],
   ])("keeps the local time with %s, also at the next upsert", async (_, repeat) => {
-    const { clock, runs, work, set } = setup();
+    const { clock, runs, work, set } = billingPlan();
     work();
     await set({ ...repeat, tz: BERLIN });
     await clock.advance("4h");
@@ -51,7 +35,7 @@ describe("a change of only tz", () => {
   });
 
   it("fires both days that the date line has put in the past, although missed is skip", async () => {
-    const { clock, runs, work, set } = setup("2027-01-04T19:30Z");
+    const { clock, runs, work, set } = billingPlan("2027-01-04T19:30Z");
     work();
     await set({ pattern: "0 9 * * *", tz: "Pacific/Pago_Pago", missed: "skip" });
     await set({ pattern: "0 9 * * *", tz: "Pacific/Kiritimati", missed: "skip" });
@@ -63,7 +47,7 @@ describe("a change of only tz", () => {
     ["out of", BERLIN, "Africa/Johannesburg", "03-28T00:30"],
     ["into", TOKYO, BERLIN, "03-28T01:30"],
   ])("moves a run %s an hour that the clocks skip", async (_, from, to, expected) => {
-    const { clock, runs, work, set } = setup("2027-03-27T12:00Z");
+    const { clock, runs, work, set } = billingPlan("2027-03-27T12:00Z");
     work();
     await set({ pattern: "30 2 * * *", tz: from });
     await set({ pattern: "30 2 * * *", tz: to });
@@ -72,7 +56,7 @@ describe("a change of only tz", () => {
   });
 
   it("does not repeat the first reading of a time that comes twice", async () => {
-    const { clock, runs, work, set } = setup("2027-10-31T00:00Z");
+    const { clock, runs, work, set } = billingPlan("2027-10-31T00:00Z");
     const repeat = { pattern: "30 2 * * *", dst: { repeated: "both" } } as const;
     work();
     await set({ ...repeat, tz: BERLIN });
@@ -83,7 +67,7 @@ describe("a change of only tz", () => {
   });
 
   it("does not repeat the day when an interval gains a tz and loses it again", async () => {
-    const { clock, runs, work, set } = setup();
+    const { clock, runs, work, set } = billingPlan();
     const repeat = { every: "1d", startDate: "2026-07-01T07:00Z", limit: 3 } as const;
     work();
     await set(repeat);
@@ -99,7 +83,7 @@ describe("a change of only tz", () => {
     ["hourly", { pattern: "0 * * * *", limit: 1 }, ["01-04T08:00"]],
     ["at its end", { pattern: "0 9 4 * *", endDate: "2027-01-31" }, []],
   ])("keeps the skip of a schedule that is %s", async (_, repeat, expected) => {
-    const { clock, runs, work, set } = setup();
+    const { clock, runs, work, set } = billingPlan();
     work();
     await (await set({ ...repeat, tz: BERLIN })).skipNext();
     await set({ ...repeat, tz: NEW_YORK });
@@ -108,20 +92,20 @@ describe("a change of only tz", () => {
   });
 
   it("keeps February when the same start is written as a local time on another day", async () => {
-    const { set } = setup("2027-02-10T00:00Z");
+    const { set } = billingPlan("2027-02-10T00:00Z");
     await set({ every: "1 month", startDate: "2027-01-30 20:00", tz: BERLIN });
     const moved = await set({ every: "1 month", startDate: "2027-01-31 04:00", tz: TOKYO });
     expect(moved.nextAt).toEqual(new Date("2027-02-28T04:00+09:00"));
   });
 
   it("leaves a pattern ended that has no occurrence left", async () => {
-    const { set } = setup();
+    const { set } = billingPlan();
     for (const tz of [BERLIN, TOKYO, TOKYO])
       expect((await set({ pattern: "0 0 * 1 1 * 2020", tz })).nextAt).toBeUndefined();
   });
 
   it("leaves a used limit used, and a higher one does not repeat the last run", async () => {
-    const { clock, runs, work, set } = setup();
+    const { clock, runs, work, set } = billingPlan();
     work();
     await set({ pattern: "0 9 4 * *", tz: BERLIN, limit: 1 });
     await clock.advance("4h");
@@ -134,7 +118,7 @@ describe("a change of only tz", () => {
 
 describe("after two of three instalments", () => {
   async function charged() {
-    const t = setup();
+    const t = billingPlan();
     t.work();
     await t.set({ pattern: "0 * * * *", limit: 3 });
     await t.clock.advance("2h");

@@ -1,12 +1,15 @@
 /** A queue with schedulers on one store, with any number of workers and firing services, all on virtual time. */
 
+import { onTestFinished } from "vitest";
 import type { Engine } from "../../../../src/core/engine/engine.ts";
 import type { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { Repeats } from "../../../../src/features/scheduler/repeat-commands.ts";
 import { SchedulerLoop } from "../../../../src/features/scheduler/scheduler-loop.ts";
+import type { RepeatOptions } from "../../../../src/features/scheduler/scheduler-options.ts";
 import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
 import type { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { VIRTUAL_EPOCH_MS } from "../../../../src/integrations/testing/virtual-clock.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { VirtualWorld } from "../../../support/worlds/virtual-world.ts";
@@ -101,4 +104,20 @@ export class SchedulerFixture extends VirtualWorld {
 /** Returns a fixture that is closed when the test ends. */
 export function openSchedulerFixture(): SchedulerFixture {
   return new SchedulerFixture().closeWithTest();
+}
+
+/** A test world with the scheduler `plan`, whose jobs note their slots. */
+export function billingPlan(now = "2027-01-04T06:00Z") {
+  const world = createTestWorld({ now: Date.parse(now) });
+  onTestFinished(() => world.close());
+  const queue = world.queue("billing");
+  const runs: string[] = [];
+  const data: unknown[] = [];
+  const work = () =>
+    world.worker("billing", (job) => {
+      runs.push(job.scheduledAt?.toISOString().slice(5, 16) ?? "");
+      data.push(job.data);
+    });
+  const set = (repeat: RepeatOptions, payload = {}) => queue.upsertJobScheduler("plan", repeat, { data: payload });
+  return { clock: world.clock, queue, runs, data, work, set };
 }
