@@ -10,6 +10,8 @@ export interface ProbedCall {
   readonly name: string;
   /** `built-in` is a step whose function is the library's, such as `step.add`. */
   readonly kind: "job" | "workflow" | "run" | "undo" | "built-in";
+  /** For a batch handler, the jobs after the first. */
+  readonly others?: readonly { readonly id: string; readonly name: string }[];
 }
 
 /** What all clients of a checked world get. Workers get more: see `worker-probe.ts`. */

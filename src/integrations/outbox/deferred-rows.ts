@@ -46,6 +46,8 @@ const markerOf = (lane: Bytes): string => DEFERRED_PREFIX + encodeURIComponent(l
 const laneOf = (marker: string): Bytes => decodeURIComponent(marker.slice(DEFERRED_PREFIX.length));
 
 export class DeferredRows {
+  /** Whether the table had deferred rows when this relay last looked. */
+  mayExist = false;
   readonly #engine: Engine;
   readonly #store: OutboxStore;
   #searchAt = 0;
@@ -80,6 +82,7 @@ export class DeferredRows {
         marker,
       );
     }
+    this.mayExist = true;
     this.#searchAt = Math.min(this.#searchAt, this.#engine.ports.clock.now() + RELEASE_MS);
     return jobs.filter(({ rowId }) => !ids.has(rowId));
   }
@@ -121,7 +124,8 @@ export class DeferredRows {
     let released = 0;
     for (const [queue, ofQueue] of Map.groupBy(lanes, (lane) => lane.queue))
       released += await this.#releaseIn(queue, ofQueue);
-    const pauseMs = lanes.length === 0 && this.#afterId === 0 ? SEARCH_MS : released < BATCH_ROWS_MAX ? RELEASE_MS : 0;
+    this.mayExist = lanes.length > 0 || this.#afterId !== 0;
+    const pauseMs = !this.mayExist ? SEARCH_MS : released < BATCH_ROWS_MAX ? RELEASE_MS : 0;
     this.#afterId = lanes.length < DEFERRED_LANES_MAX ? 0 : (lanes.at(-1)?.firstId ?? 0);
     this.#searchAt = clock.now() + Math.min(SEARCH_MS, Math.max(pauseMs, searchMs * PAUSE_PER_SEARCH_MS));
   }

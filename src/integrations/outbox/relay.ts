@@ -29,6 +29,7 @@ import { assertNoSchema, type DatabaseSchemaOption, schemaPrefix } from "./datab
 import { DeferredRows } from "./deferred-rows.ts";
 import { HeldRows } from "./held-rows.ts";
 import { postgresStore } from "./postgres-store.ts";
+import type { RelayPorts, RelayWatch } from "./relay-watch.ts";
 import { sqliteStore } from "./sqlite-store.ts";
 import type { Backlog, Batch, HeldQueue, OutboxStore } from "./store.ts";
 
@@ -79,6 +80,7 @@ const ROUND_MS_MAX = 60_000;
 export class RelayCore implements AsyncDisposable {
   readonly #lease: EngineLease;
   readonly #clock: Clock;
+  readonly #watch: RelayWatch | undefined;
   readonly #store: OutboxStore;
   readonly #sender: BatchSender;
   readonly #deferred: DeferredRows;
@@ -107,6 +109,7 @@ export class RelayCore implements AsyncDisposable {
     assertBoolean(listen, "listen");
     this.#lease = lease;
     this.#clock = clock;
+    this.#watch = (lease.engine.ports as RelayPorts).relayWatch;
     this.#log = new ThrottledLog(clock, logger, "Outbox relay");
     this.#events = new Emitter(["relayed", "failed", "error"], (error) =>
       this.#log.warn("listener", `a listener threw: ${loggedHeadline(error)}`),
@@ -193,6 +196,7 @@ export class RelayCore implements AsyncDisposable {
       this.#isNotified = false;
       try {
         const round = this.#relayBatch();
+        this.#watch?.onRound(round);
         if (!(await within(this.#clock, round, ROUND_MS_MAX))) {
           throw new EchoMQError("timeout", `An outbox batch took over ${ROUND_MS_MAX} ms: check the database`);
         }
@@ -200,11 +204,11 @@ export class RelayCore implements AsyncDisposable {
         this.#retryMs = 0;
         // SQLite and the embedded engine never yield to the event loop by themselves.
         if (hadBatch || this.#isNotified) await new Promise<void>((resolve) => this.#lease.engine.ports.later(resolve));
-        else await this.#sleep(pollMs);
+        else await this.#sleep(pollMs, this.#deferred.mayExist ? "unfinished" : "idle");
       } catch (error) {
         this.#retryMs = Math.min(Math.max(this.#retryMs * 2, RETRY_MS_MIN), RETRY_MS_MAX);
         this.#report(error);
-        await this.#sleep(this.#retryMs);
+        await this.#sleep(this.#retryMs, "unfinished");
       }
     }
   }
@@ -262,11 +266,11 @@ export class RelayCore implements AsyncDisposable {
     return { ...batch, readAt, setAside };
   }
 
-  async #sleep(ms: number): Promise<void> {
+  async #sleep(ms: number, state: "idle" | "unfinished"): Promise<void> {
     if (this.#closing !== undefined) return;
     const woken = Promise.withResolvers<void>();
     this.#wake = woken.resolve;
-    await within(this.#clock, woken.promise, ms);
+    await within(this.#watch?.[state] ?? this.#clock, woken.promise, ms);
   }
 
   readonly #notify = (): void => {

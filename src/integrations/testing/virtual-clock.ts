@@ -6,16 +6,7 @@
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import { type DurationInput, durationMs } from "../../core/support/duration.ts";
-
-// The only runtime dependency: an event loop turn, which drains pending microtasks.
-declare const setTimeout: (action: () => void, ms: number) => unknown;
-declare const setImmediate: ((action: () => void) => unknown) | undefined;
-declare const MessageChannel:
-  | (new () => {
-      readonly port1: { onmessage: unknown; close(): void };
-      readonly port2: { postMessage(message: null): void };
-    })
-  | undefined;
+import { hostTurn } from "./host-clock.ts";
 
 /** The default start time: 2024-07-01T00:00:00Z in Unix ms. */
 export const VIRTUAL_EPOCH_MS = 1_719_792_000_000;
@@ -245,22 +236,4 @@ function finite(value: unknown, name: string): number {
 
 function isBefore(a: Entry, b: Entry): boolean {
   return a.dueMs < b.dueMs || (a.dueMs === b.dueMs && a.order < b.order);
-}
-
-/** Resolves after one event loop turn, when all microtasks have run. */
-function hostTurn(): Promise<void> {
-  return new Promise((resolve) => {
-    if (typeof setImmediate === "function") setImmediate(resolve);
-    else if (typeof MessageChannel === "function") turnByMessage(resolve, new MessageChannel());
-    else setTimeout(resolve, 0);
-  });
-}
-
-/** Yields with a message in browsers, where nested zero timers take 4 ms. */
-function turnByMessage(resolve: () => void, { port1, port2 }: InstanceType<NonNullable<typeof MessageChannel>>): void {
-  port1.onmessage = () => {
-    port1.close();
-    resolve();
-  };
-  port2.postMessage(null);
 }

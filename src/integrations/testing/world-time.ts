@@ -7,6 +7,7 @@
 import { quote } from "../../protocol/quote.ts";
 import { endsWithin } from "./host-clock.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
+import type { WorldRelays } from "./world-relays.ts";
 
 /** Maximum rounds of work without time advancing, to detect jobs that add jobs forever. */
 const ROUNDS_MAX = 100_000;
@@ -32,12 +33,13 @@ export interface BusyJob {
 export interface WorldActivity {
   /** Grows with everything that may have changed a job. */
   readonly changes: number;
-  heldJobs(): Promise<readonly BusyJob[]>;
+  runningJobs(): Promise<readonly BusyJob[]>;
 }
 
 export interface WorldTimeOptions {
   readonly clock: VirtualClock;
   readonly book: () => WorldActivity;
+  readonly relays: Pick<WorldRelays, "round" | "pollNow" | "takeOver">;
   /** How long a running handler may show no activity, in real ms. */
   readonly patienceMs: number;
   /** Maximum engine calls without time advancing. Default 1,000,000. */
@@ -75,8 +77,9 @@ export class WorldTime {
    * @throws Error if a running handler shows no activity for longer than `patience`.
    */
   async rest(isEnough: () => boolean = () => false): Promise<void> {
-    const { book, patienceMs, callsMax = CALLS_MAX } = this.#options;
+    const { book, relays, patienceMs, callsMax = CALLS_MAX } = this.#options;
     const endless = this.#calls + callsMax;
+    let polledAt: number | undefined;
     for (let round = 0; round < ROUNDS_MAX; round++) {
       await this.#settle(callsMax, endless);
       if (isEnough()) return;
@@ -84,18 +87,29 @@ export class WorldTime {
         await this.#loads;
         continue;
       }
+      if (relays.round !== undefined) {
+        if (await endsWithin(Promise.race([relays.round, this.#nextCall()]), patienceMs)) continue;
+        throw new Error(stuckRelayText(patienceMs));
+      }
+      // The test, or a handler that has ended, may have committed rows to an outbox.
+      const hasNews = polledAt !== book().changes;
+      polledAt = book().changes;
+      if (hasNews && relays.pollNow()) continue;
       const before = this.#calls;
-      const [held] = await book().heldJobs();
+      const [held] = await book().runningJobs();
       if (this.#calls !== before) continue;
       if (held === undefined) return;
-      const called = new Promise<void>((resolve) => void this.#onceCalled.push(resolve));
-      if (await endsWithin(called, held.graceMs ?? patienceMs)) continue;
+      if (await endsWithin(this.#nextCall(), held.graceMs ?? patienceMs)) continue;
       if (held.graceMs !== undefined) return;
       throw new Error(stuckText(held, this.#options));
     }
     throw new Error(
       `still running after ${ROUNDS_MAX} rounds with no time passing: check for jobs that add jobs in a loop`,
     );
+  }
+
+  #nextCall(): Promise<void> {
+    return new Promise((resolve) => void this.#onceCalled.push(resolve));
   }
 
   /** Runs all work that needs no timer. @throws Error if that exceeds the engine call limit. */
@@ -117,7 +131,16 @@ export class WorldTime {
    * `limitAt`.
    */
   async moveUntil(isDone: () => boolean | Promise<boolean>, limit: MoveLimit): Promise<boolean> {
-    const { clock, book } = this.#options;
+    const handBack = this.#options.relays.takeOver();
+    try {
+      return await this.#moveUntil(isDone, limit);
+    } finally {
+      handBack();
+    }
+  }
+
+  async #moveUntil(isDone: () => boolean | Promise<boolean>, limit: MoveLimit): Promise<boolean> {
+    const { clock, book, relays } = this.#options;
     for (;;) {
       await clock.still();
       if (limit.isThrottled === false) await clock.settle();
@@ -133,7 +156,8 @@ export class WorldTime {
       let timers = 0;
       const isEnough = (): boolean => {
         timers += 1;
-        return timers > TIMERS_BLIND_MAX || book().changes !== before || limit.isEnough?.() === true;
+        const isRelaying = limit.isThrottled !== false && relays.round !== undefined;
+        return timers > TIMERS_BLIND_MAX || book().changes !== before || isRelaying || limit.isEnough?.() === true;
       };
       await clock.advanceUntil(limit.limitAt, isEnough);
     }
@@ -157,5 +181,12 @@ function stuckText({ id, queue }: BusyJob, options: WorldTimeOptions): string {
     `the handler of job ${id} of queue ${quote(queue)} is still running, and nothing has happened for ${patienceMs} ms; ` +
     `virtual time is stopped. ${timeAdvice}; if it waits for the test, ` +
     "unblock it first; if its work takes longer, raise the patience option"
+  );
+}
+
+function stuckRelayText(patienceMs: number): string {
+  return (
+    `an OutboxRelay has waited for its database for ${patienceMs} ms; virtual time is stopped. ` +
+    "If the test has a transaction open, end it first; if the database is that slow, raise the patience option"
   );
 }

@@ -1,5 +1,6 @@
 /** The port for handlers that start later than their claim: in a sandbox or in a batch. */
 
+import type { Engine } from "../../../core/engine/engine.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import type { Definition } from "../../job/definition.ts";
 import type { WorkerJob } from "../attempt/worker-job.ts";
@@ -36,6 +37,8 @@ export abstract class HandlerHost {
   readonly runsSteps: boolean = true;
   /** What happens to a handler that ignores its abort signal. */
   abstract readonly stuckFate: "still runs" | "is being killed";
+  /** For `checkFaults`: returns the host that takes this one's place in a new process, if it can be checked. */
+  restartOn?(engine: Engine): HandlerHost;
   /** Called once, before any other method. Starts nothing. */
   abstract attach(worker: HostedWorker): void;
   /** Loads the handlers, once. The worker claims no job until this resolves. */

@@ -111,7 +111,7 @@ export class Activity {
 
   /** The jobs for which time must stand still, starting with those that are surely doing I/O. */
   async busyJobs(isRecovering: boolean): Promise<BusyJob[]> {
-    const held = (await this.#engine.book.heldJobs()).filter(
+    const held = (await this.#engine.book.runningJobs()).filter(
       ({ id, token }) => !this.hosts.some(({ isDead, claims }) => isDead && claims.get(id) === token),
     );
     const isHeld = ({ job, host }: Frame) =>

@@ -76,7 +76,7 @@ export class Trial {
     engine.book.hasLongWaits = true;
     const { clock } = engine.ports;
     const activity = new Activity(engine, patienceMs, onCall);
-    const recovery = new Recovery({ clock, activity, patienceMs, onError: fail });
+    const recovery = new Recovery({ clock, activity, relays: engine.relays, patienceMs, onError: fail });
     this.parts = { plan, patienceMs, engine, activity, recovery, story: new Story(clock), fail };
     this.injector = new Injector(this.parts);
     this.functions = new FunctionCalls(this.parts, this.injector, world.seed ?? 1);

@@ -1,3 +1,6 @@
 /** Runs the suite in Jest. */
 
-require("./suite.cjs")(test, jest.fn);
+require("./suite.cjs")(test, jest.fn, () => {
+  jest.useFakeTimers();
+  return () => jest.useRealTimers();
+});

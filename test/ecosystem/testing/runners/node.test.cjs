@@ -2,4 +2,7 @@
 
 const { mock, test } = require("node:test");
 
-require("./suite.cjs")(test, (action) => mock.fn(action));
+require("./suite.cjs")(test, (action) => mock.fn(action), () => {
+  mock.timers.enable();
+  return () => mock.timers.reset();
+});

@@ -91,3 +91,18 @@ it("skips the polls while a workflow sleeps", async () => {
   await world.waitForState(id, "completed");
   expect(act.mock.calls.length).toBeLessThan(100);
 });
+
+it("a world runs under fake timers, and still reports a handler that hangs", async () => {
+  vi.useFakeTimers();
+  try {
+    await using world = createTestWorld({ patience: "20ms" });
+    world.worker("mail", ({ name }) => (name === "hang" ? new Promise(() => {}) : undefined));
+    const queue = world.queue("mail");
+    await queue.add("tips", {}, { delay: "3d" });
+    expect(await world.drain({ scheduled: true })).toMatchObject({ completed: 1 });
+    await queue.add("hang", {});
+    await expect(world.drain()).rejects.toThrow("is still running");
+  } finally {
+    vi.useRealTimers();
+  }
+});

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as realWork, setImmediate } from "node:timers/promises";
 import { describe, expect, it, vi } from "vitest";
-import { BatchWorker, defineQueue, StreamConsumer, Worker } from "../../../../../src/index.ts";
+import { defineQueue, StreamConsumer, Worker } from "../../../../../src/index.ts";
 import { checkFaults, type FaultScenario, VIRTUAL_EPOCH_MS } from "../../../../../src/integrations/testing/index.ts";
 import { runInScope } from "../../../../project/docs/load-recipe.ts";
 import { blocksOf } from "../../../../project/docs/page.ts";
@@ -61,7 +61,6 @@ describe("it refuses", () => {
         tools.atEnd(() => {});
       },
     ],
-    ["BatchWorker", ({ connection }) => new BatchWorker("batch", () => {}, { connection })],
     ["sandboxed", ({ connection }) => new Worker("boxed", new URL(import.meta.url), { connection, sandbox: "thread" })],
     ["StreamConsumer", ({ connection }) => new StreamConsumer("q", "s", () => {}, { connection, group: "g" })],
     [

@@ -1,0 +1,18 @@
+/** The port through which a test world follows a relay. No production engine has it. */
+
+import type { Clock } from "../../core/engine/ports.ts";
+
+/** What a relay tells a test world. */
+export interface RelayWatch {
+  /** Times the wait of a relay that has nothing to do. The world ends it whenever the table may have new rows. */
+  readonly idle: Pick<Clock, "after">;
+  /** Times the wait of a relay that still has rows to send, after an error or behind a full backlog. */
+  readonly unfinished: Pick<Clock, "after">;
+  /** Gets each read of the table with the sending that follows, which takes real time. */
+  onRound(round: Promise<unknown>): void;
+}
+
+/** The ports of a test world. */
+export interface RelayPorts {
+  readonly relayWatch?: RelayWatch;
+}
