@@ -77,7 +77,7 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "ordered_release",
-    contract: "However the blocking job finishes, its ordered lane continues with the next job.",
+    contract: "An ordered lane continues when its blocking job is removed or cancelled, and waits if it dies.",
     async run(t) {
       await t.lanes.order(t.queue, "o", true);
       const ends: Record<string, (id: string) => Promise<unknown>> = {
@@ -98,7 +98,15 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
       const [a, b] = await fill(t, 2);
       await t.lanes.claim(t.queue, LEASE_MS);
       same(await t.jobs.retry(t.queue, a, 1, { ...failure, maxAttempts: 1 }), "dead", "the death");
-      same((await t.lanes.claim(t.queue, LEASE_MS))?.id, b, "the claim after the death");
+      same(await t.lanes.claim(t.queue, LEASE_MS), undefined, "the claim after the death");
+      await t.takeTokens();
+      await t.jobs.removeJob(t.queue, a);
+      same(
+        [await t.tokens(), await t.exists(t.key("gheld"))],
+        [1, false],
+        "wake-up signals and holds after its removal",
+      );
+      same((await t.lanes.claim(t.queue, LEASE_MS))?.id, b, "the claim after its removal");
     },
   },
   {

@@ -294,6 +294,7 @@ export const RECORD_FIELDS = [
   "rerun_after",
   "finished_at",
   "held",
+  "holds_lane",
   "due",
   "claim_expires",
   "limiter",

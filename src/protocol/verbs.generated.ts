@@ -3074,7 +3074,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "max_waiting", kind: "integer", min: 0, max: 2147483648, empty: true },
       { name: "fairness", kind: "word", words: ["same", "jobs", "slots"] },
     ],
-    optional: [],
+    optional: [{ name: "on_dead", kind: "word", words: ["hold", "continue"] }],
     uses: ["gactive", "gcap", "gindex:<part>", "ginherited", "meta", "paused", "rest", "ring", "glimit"],
   },
   GDRAIN: {
@@ -3484,7 +3484,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [
-      { name: "part", kind: "word", words: ["limits", "rates", "backoff"] },
+      { name: "part", kind: "word", words: ["limits", "rates", "backoff", "holds"] },
       { name: "cursor", kind: "integer", min: 0, max: 9007199254740991 },
     ],
     optional: [{ name: "group", kind: "name" }],

@@ -211,6 +211,7 @@ export const GDEFAULTS_ARG = {
   laneMaxWaiting: 6,
   maxWaiting: 7,
   fairness: 8,
+  onDead: 9,
 } as const;
 export const GDRAIN_KEY = { lane: 0, ring: 1, base: 2 } as const;
 export const GDRAIN_ARG = { group: 0, budget: 1, parents: 2, offset: 3 } as const;

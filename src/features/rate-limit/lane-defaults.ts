@@ -7,7 +7,8 @@ import { type Rate, rateArguments, rateOf } from "../../core/support/rate.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { ringKey } from "../../transition/store/keys.ts";
+import { GDEFAULTS_ARG } from "../../transition/positions.generated.ts";
+import { heldLanesKey, ringKey } from "../../transition/store/keys.ts";
 import { numberReply, readHashFields } from "../command/command-reply.ts";
 import { refreshLaneIndex } from "../command/lane-index.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
@@ -21,6 +22,11 @@ export interface LaneDefaults {
   readonly rate?: Rate;
   /** Whether each lane runs its jobs in strict order, one at a time. It takes precedence over `concurrency`. */
   readonly ordered?: boolean;
+  /**
+   * What an ordered lane does when a job runs out of attempts or reaches the crash limit. With `hold`, the default, it
+   * waits until that job is retried, cancelled or removed. With `continue`, it starts the next job.
+   */
+  readonly onDead?: "hold" | "continue";
   /** Maximum pending and delayed jobs in each lane: 1 to 2^31. A further add throws `backlog_full`. */
   readonly maxWaiting?: number;
 }
@@ -45,10 +51,7 @@ export interface TenantLimitsChange {
 }
 
 /** What `lanes: null` stands for. */
-const NO_DEFAULTS = { concurrency: null, rate: null, ordered: null, maxWaiting: null } as const;
-
-/** The position of the queue's cap in the arguments of `GDEFAULTS`. */
-const MAX_WAITING = 7;
+const NO_DEFAULTS = { concurrency: null, rate: null, ordered: null, onDead: null, maxWaiting: null } as const;
 
 /** Lanes that one `GREVIEW` examines. */
 const REVIEW_PAGE = 100;
@@ -70,8 +73,10 @@ export function tenantArguments(
     example: "setLimits({ lanes: { concurrency: 2 } })",
     foreign: { limit: "use concurrency", max: "use rate: { max, duration }", weight: "use queue.lane(name).weight" },
   });
-  const { concurrency, rate, ordered } = defaults;
+  const { concurrency, rate, ordered, onDead } = defaults;
   if (ordered !== undefined && ordered !== null) assertBoolean(ordered, "lanes.ordered");
+  if (onDead !== undefined && onDead !== null && onDead !== "hold" && onDead !== "continue")
+    throw invalidOption("lanes.onDead", '"hold" or "continue"', onDead);
   if (fairness !== undefined && fairness !== null && fairness !== "jobs" && fairness !== "slots") {
     throw invalidOption("fairness", '"jobs" or "slots"', fairness);
   }
@@ -82,6 +87,7 @@ export function tenantArguments(
     countArgument(defaults.maxWaiting, "lanes.maxWaiting"),
     countArgument(maxWaiting, "maxWaiting"),
     fairness === undefined ? "same" : (fairness ?? "jobs"),
+    ...(onDead === undefined ? [] : [onDead ?? "hold"]),
   ];
 }
 
@@ -101,11 +107,18 @@ export async function setTenantLimits(engine: Engine, keys: QueueKeys, args: rea
   );
   await review(engine, keys, "limits", limitedLanes);
   await review(engine, keys, "rates", rateLimitedLanes);
+  if (args[GDEFAULTS_ARG.onDead] === "continue" || args[GDEFAULTS_ARG.ordered] === "0")
+    await review(engine, keys, "holds", numberReply(await engine.command(["ZCARD", heldLanesKey(keys.base)])));
   // The queue's cap counts the jobs in lanes through the index.
-  if (Number(args[MAX_WAITING]) > 0) await refreshLaneIndex(engine, keys);
+  if (Number(args[GDEFAULTS_ARG.maxWaiting]) > 0) await refreshLaneIndex(engine, keys);
 }
 
-async function review(engine: Engine, { base }: QueueKeys, part: "limits" | "rates", lanes: number): Promise<void> {
+async function review(
+  engine: Engine,
+  { base }: QueueKeys,
+  part: "limits" | "rates" | "holds",
+  lanes: number,
+): Promise<void> {
   let cursor = lanes === 0 ? -1 : 0;
   // Claims keep holding lanes back under the new defaults, so the number of calls needs a bound.
   for (let left = 10 + (4 * lanes) / REVIEW_PAGE; cursor >= 0 && left > 0; left--) {
@@ -113,16 +126,18 @@ async function review(engine: Engine, { base }: QueueKeys, part: "limits" | "rat
   }
 }
 
-const FIELDS = "lane_concurrency lane_ordered lane_max lane_duration lane_burst lane_max_waiting max_waiting fairness";
+const FIELDS =
+  "lane_concurrency lane_ordered lane_max lane_duration lane_burst lane_max_waiting max_waiting fairness lane_on_dead";
 
 export async function readTenantLimits(engine: Engine, keys: QueueKeys): Promise<TenantLimits> {
   const fields = await readHashFields(engine, keys.meta, FIELDS.split(" "));
-  const [concurrency, ordered, max, duration, burst, laneCap, cap, fairness] = fields;
+  const [concurrency, ordered, max, duration, burst, laneCap, cap, fairness, onDead] = fields;
   const rate = rateOf(max, duration, burst);
   const lanes: LaneDefaults = {
     ...(Number(concurrency) > 0 && { concurrency: Number(concurrency) }),
     ...(rate && { rate }),
     ...(ordered !== undefined && { ordered: true }),
+    ...(onDead === "continue" && { onDead }),
     ...(Number(laneCap) > 0 && { maxWaiting: Number(laneCap) }),
   };
   return {

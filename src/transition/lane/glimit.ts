@@ -5,13 +5,14 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { DEDUPLICATION_LANE, EXEMPT_CONCURRENCY } from "../../protocol/shared-values.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
-import { reviewLimit } from "../logic/lane/lane-review.ts";
+import { reviewHold, reviewLimit } from "../logic/lane/lane-review.ts";
 import { GLIMIT_ARG, GLIMIT_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isLimitImplicit, keepLimit } from "../store/lanes/implicit-lanes.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
 import { readLanes, setLimit } from "../store/lanes/lane.ts";
 import { isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
+import { typeCheckHeldLanes } from "../store/lanes/lane-hold.ts";
 import { hasOwnOrder, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
@@ -28,11 +29,13 @@ export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const change = beginChange(s, base);
   const isImplicit = isLimitImplicit(s, base, lane);
   readLanes(s, base, [lane], 1);
+  typeCheckHeldLanes(s, base);
   reviewLimit(s, base, lane);
   setLimit(s, base, lane, s.num(args[GLIMIT_ARG.limit]));
   setFlag(s, base, lane, EXEMPT_CONCURRENCY, isExempt);
   if (args[GLIMIT_ARG.limit] === "0") setFlag(s, base, lane, DEDUPLICATION_LANE, false);
   if (isImplicit) keepLimit(s, base, lane);
+  reviewHold(s, base, lane);
   noteClaimable(change);
   endChange(s, change);
   return 1;

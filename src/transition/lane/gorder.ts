@@ -7,13 +7,13 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EXEMPT_ORDER } from "../../protocol/shared-values.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
-import { reviewLimit } from "../logic/lane/lane-review.ts";
+import { reviewHold, reviewLimit } from "../logic/lane/lane-review.ts";
 import { GORDER_ARG, GORDER_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
 import { readLanes, setLimit } from "../store/lanes/lane.ts";
 import { hasFlag, isExemptionFull, setFlag, storedFlags } from "../store/lanes/lane-defaults.ts";
-import { isListedAsHeld, reopenLane, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
+import { typeCheckHeldLanes } from "../store/lanes/lane-hold.ts";
 import {
   countOrderedLanes,
   hasOwnOrder,
@@ -52,7 +52,7 @@ export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   setFlag(s, base, lane, EXEMPT_ORDER, isExempt);
   if (wanted) markLaneOrdered(s, base, lane);
   else unmarkLaneOrdered(s, base, lane);
-  if (isListedAsHeld(s, base, lane) && !verifyHold(s, base, lane)) reopenLane(s, base, lane);
+  reviewHold(s, base, lane);
   noteClaimable(change);
   endChange(s, change);
   return 1;

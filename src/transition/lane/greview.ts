@@ -5,9 +5,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreview } from "../check/lane/greview.generated.ts";
-import { endLaneCooldown, reviewLimit } from "../logic/lane/lane-review.ts";
+import { endLaneCooldown, reviewHold, reviewLimit } from "../logic/lane/lane-review.ts";
 import { GREVIEW_ARG, GREVIEW_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { isListedAsDeadHeld, listDeadHeld } from "../store/lanes/dead-holders.ts";
 import { omitsCopies } from "../store/lanes/inherited-limits.ts";
 import { readLanes } from "../store/lanes/lane.ts";
 import { isListedAsHeld, typeCheckHeldLanes, verifyHold } from "../store/lanes/lane-hold.ts";
@@ -23,7 +24,7 @@ import {
 import { hasOwnRate } from "../store/limits/rates.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 
-/** Cooldowns examined per call. */
+/** Cooldowns or holds examined per call. */
 const PAGE = 100;
 
 /** Added to the cursor of `gactive`, which is scanned second if full lanes may have no copy of their limit. */
@@ -57,6 +58,15 @@ function reviewRates(s: Server, base: Bytes, cursor: number): number {
   return lanes.length < PAGE ? -1 : kept;
 }
 
+/** Opens a page of the lanes that no longer wait for their dead jobs. The cursor counts those that stay. */
+function reviewHolds(s: Server, base: Bytes, cursor: number): number {
+  const lanes = listDeadHeld(s, base, cursor, PAGE);
+  readLanes(s, base, lanes, 1);
+  let kept = cursor;
+  for (const lane of lanes) if (reviewHold(s, base, lane) && isListedAsDeadHeld(s, base, lane)) kept += 1;
+  return lanes.length < PAGE ? -1 : kept;
+}
+
 /** Ends the back-off of a lane, or of the queue for an empty name. The next claim applies its rate again. */
 function endBackoff(s: Server, base: Bytes, lane: Bytes): void {
   typeCheckBackoffs(s, base);
@@ -79,6 +89,7 @@ export function greview(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   let next = -1;
   if (part === "limits") next = reviewLimits(s, base, s.num(args[GREVIEW_ARG.cursor]));
   else if (part === "rates") next = reviewRates(s, base, s.num(args[GREVIEW_ARG.cursor]));
+  else if (part === "holds") next = reviewHolds(s, base, s.num(args[GREVIEW_ARG.cursor]));
   else endBackoff(s, base, args.length > GREVIEW_ARG.group ? args[GREVIEW_ARG.group] : "");
   noteClaimable(change);
   endChange(s, change);

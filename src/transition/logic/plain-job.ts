@@ -54,6 +54,7 @@ export function startPlainCall(): PlainCall {
     "last_error",
     "death_cause",
     "kept",
+    "holds_lane",
     "history_next",
     "log_next",
   ];

@@ -217,6 +217,7 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
   })),
   "default lane rate": tenants("LaneDefaults.rate", (t) => ({ lanes: { rate: rate(t) } })),
   "ordered by default": tenants("LaneDefaults.ordered", () => ({ lanes: { ordered: true } })),
+  "continue after a death": tenants("LaneDefaults.onDead", () => ({ lanes: { ordered: true, onDead: "continue" } })),
   "lane cap": tenants("LaneDefaults.maxWaiting", (t) => ({ lanes: { maxWaiting: t.int(1, 3) } })),
   "queue cap": tenants("LimitsChange.maxWaiting", (t) => ({ maxWaiting: t.int(2, 5) })),
   "slot fairness": tenants("LimitsChange.fairness", () => ({ fairness: "slots" })),

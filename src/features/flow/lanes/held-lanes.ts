@@ -9,7 +9,7 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { heldLanesKey, laneKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
-import { readEach } from "../../command/job-place.ts";
+import { readEach, readFields } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeFeditLane } from "../../command/reply/flow/fedit.generated.ts";
 import { type FlowStep, sendSteps } from "../commands/flow-steps.ts";
@@ -27,6 +27,15 @@ export function heldLanesOf(queue: string): Bytes {
 export async function readHolders(engine: Engine, queue: string, lane: Bytes): Promise<string[]> {
   const range = ["0", "0", "LIMIT", "0", String(HOLDERS_MAX)];
   return listOf(await engine.command(["ZRANGEBYSCORE", holdKey(queue, lane), ...range])).map((id) => bytesReply(id));
+}
+
+/** Returns the ID of the oldest dead job that holds a lane, if there is one. */
+export async function readDeadHolder(engine: Engine, queueName: string, lane: Bytes): Promise<string | undefined> {
+  for (const id of await readHolders(engine, queueName, lane)) {
+    const [state, holdsLane] = await readFields(engine, { id, queueName }, "state", "holds_lane");
+    if (state === "dead" && holdsLane !== undefined) return id;
+  }
+  return undefined;
 }
 
 /** Opens the lanes whose holders have moved on, and lets awaited jobs pass in the others. Returns the jobs examined. */

@@ -6,7 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dropInheritedLimit, hasInheritedLimit, mayLackCopy } from "../../store/lanes/inherited-limits.ts";
 import { isServable } from "../../store/lanes/lane.ts";
-import { reopenLane } from "../../store/lanes/lane-hold.ts";
+import { isListedAsHeld, reopenLane, verifyHold } from "../../store/lanes/lane-hold.ts";
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { isUnderLimit } from "../../store/lanes/lane-settings.ts";
 import { isInOverflow } from "../../store/lanes/overflow.ts";
@@ -24,6 +24,14 @@ export function reviewLimit(s: Server, base: Bytes, lane: Bytes): void {
   if (waits && isUnderLimit(s, base, lane)) leaveRing(s, base, lane, 0);
   dropInheritedLimit(s, base, lane);
   if (waits && isServable(s, base, lane)) joinRing(s, base, lane);
+}
+
+/** Opens a lane whose holders no longer block it. Returns whether it is still held. @cold */
+export function reviewHold(s: Server, base: Bytes, lane: Bytes): boolean {
+  if (!isListedAsHeld(s, base, lane)) return false;
+  if (verifyHold(s, base, lane)) return true;
+  reopenLane(s, base, lane);
+  return false;
 }
 
 /** Ends a lane's cooldown or back-off. @cold */

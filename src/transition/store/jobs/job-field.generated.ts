@@ -53,6 +53,7 @@ export type JobField =
   | "rerun_after"
   | "finished_at"
   | "held"
+  | "holds_lane"
   | "due"
   | "claim_expires"
   | "limiter"
