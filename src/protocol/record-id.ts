@@ -10,6 +10,7 @@
  */
 
 import { EchoMQError } from "./errors.ts";
+import { exactMs } from "./exact-ms.ts";
 import { assertValidId, decodeId, encodeId, NODE_BITS, SEQUENCE_BITS } from "./id.ts";
 import { quote } from "./quote.ts";
 import { ID_EPOCH_MS, RECORD_MS_MAX, RECORD_NAMESPACE, RECORD_TAILS } from "./shared-values.ts";
@@ -45,11 +46,11 @@ export function recordIdOf(entryId: string): string | undefined {
 /**
  * The lowest ID for a timestamp. Use it as a read bound or to date a record explicitly.
  *
- * @param at a date or Unix ms. Fractions are truncated.
+ * @param at a `Date`, an exact time of Temporal, or Unix ms. Fractions are truncated.
  * @throws EchoMQError `invalid_option` for a time before 2024 or after 2093.
  */
-export function firstRecordIdAt(at: Date | number): string {
-  const ms = Math.floor(Number(at));
+export function firstRecordIdAt(at: Date | number | { readonly epochMilliseconds: number }): string {
+  const ms = Math.floor(exactMs(at) ?? Number(at));
   if (ms >= ID_EPOCH_MS && ms <= RECORD_MS_MAX)
     return encodeId(RECORD_NAMESPACE, BigInt(ms - ID_EPOCH_MS) << TAIL_BITS);
   throw new EchoMQError("invalid_option", `${quote(at)} is not a timestamp from 2024-01-01 to 2093-09-06`);

@@ -12,9 +12,9 @@ const LINE = "connected";
 
 const itemOf = (at) => ({ name: JOB, data: dataOf(at) });
 const deduplicationOf = (at) => `user-${at % DEDUPLICATION_IDS}`;
-const debounceOf = (at) => ({
+const debounceOf = (at, ttl = HOUR_MS) => ({
   delay: HOUR_MS,
-  deduplication: { id: deduplicationOf(at), ttl: HOUR_MS, extend: true, replace: true },
+  deduplication: { id: deduplicationOf(at), ttl, extend: true, replace: true },
 });
 const deduplicated = (scene) => scene.fill((at) => ({ deduplication: { id: `user-${at}` } }));
 const lastChanged = ({ queue, ids, calls }) => queue.getJob(ids[calls - 1]);
@@ -62,7 +62,7 @@ export const JOB_ROWS = {
     sizes: [200, 1000],
     echomq: ({ queue }, at) => queue.add(JOB, dataOf(at), { debounce: { id: deduplicationOf(at), wait: HOUR_MS } }),
     bullmq: ({ queue }, at) => queue.add(JOB, dataOf(at), debounceOf(at)),
-    http: (_, at) => ["/jobs", { ...itemOf(at), opts: debounceOf(at) }],
+    http: (_, at) => ["/jobs", { ...itemOf(at), opts: debounceOf(at, "1h") }],
     async check(scene) {
       const { queue, calls } = scene;
       const readLast = async () => queue.getJob(await queue.getDeduplicationJobId(deduplicationOf(calls - 1)));

@@ -4,7 +4,7 @@
 
 import { Option } from "commander";
 import { timeMs } from "../../core/support/due-time.ts";
-import { type DurationInput, durationMs, lacksUnit } from "../../core/support/duration.ts";
+import { type DurationInput, type DurationText, durationMs, lacksUnit } from "../../core/support/duration.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 
 /** Creates an option parser that returns ms. The parser throws EchoMQError `invalid_option`. */
@@ -19,6 +19,11 @@ export function durationOption(flag: string): (text: string) => number {
 /** Creates the option `flag <duration>`, whose value is in ms. */
 export function durationFlag(flag: string, help: string): Option {
   return new Option(`${flag} <duration>`, help).argParser(durationOption(flag));
+}
+
+/** Like {@link durationFlag}, for an option of the library that needs a unit. Its value keeps one. */
+export function keptFlag(flag: string, help: string): Option {
+  return durationFlag(flag, help).argParser((text): DurationText => `${durationOption(flag)(text)}ms`);
 }
 
 /** Like {@link durationOption}, but also takes an ISO time with an offset. */

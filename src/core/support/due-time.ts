@@ -15,7 +15,12 @@ import { unlessThrown } from "./unless-thrown.ts";
  * leaves a value of type `string` to the call.
  */
 export type DueTime<Text extends string = never> =
-  DurationInput | ExactTime | `${number}-${number}-${number}T${string}` | (string extends Text ? Text : never);
+  DurationInput | ExactTime | TimeText | (string extends Text ? Text : never);
+
+/** Unix milliseconds, an {@link ExactTime}, or the text that a stored one becomes. */
+export type PointInTime = number | ExactTime | TimeText;
+
+type TimeText = `${number}-${number}-${number}T${string}`;
 
 /** A checked {@link DueTime}. An absolute time stays absolute, so that the server's clock decides. */
 export interface Due {
@@ -67,6 +72,12 @@ export function timeMs(value: unknown, name: string): number | undefined {
   const { ms = Number.NaN, hasOffset = false } = readIso(text) ?? {};
   if (hasOffset && !Number.isNaN(ms) && !hasImpossibleDay(text.trim())) return Math.max(0, ms);
   throw invalid(`needs a valid time with an offset, such as "2026-03-29T06:00:00Z", not ${quote(value)}`);
+}
+
+/** The Unix ms of a {@link PointInTime}, and NaN for any other value, so that the caller words the error. */
+export function pointMs(value: unknown): number {
+  if (typeof value === "number") return value;
+  return exactMs(value) ?? unlessThrown(() => timeMs(value, "")) ?? Number.NaN;
 }
 
 /** Reads an ISO date, as UTC if it has neither an offset nor a zone. Returns `undefined` for other text. */

@@ -1,5 +1,7 @@
 /** Formats durations and times for people. */
 
+import type { DurationText } from "./duration.ts";
+
 /** Largest first, for the shortest output. */
 const UNITS = [
   ["w", 604_800_000],
@@ -10,7 +12,7 @@ const UNITS = [
 ] as const;
 
 /** The duration in its largest unit: `7d`, `90m`. */
-export function durationText(ms: number): string {
+export function durationText(ms: number): DurationText {
   const unit = UNITS.find(([, size]) => ms > 0 && ms % size === 0);
   return unit === undefined ? `${ms}ms` : `${ms / unit[1]}${unit[0]}`;
 }

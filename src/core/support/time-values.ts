@@ -7,9 +7,12 @@
 
 import { temporalKind } from "../../protocol/temporal-kind.ts";
 
+export { exactMs } from "../../protocol/exact-ms.ts";
+
 /** A `Temporal.Duration`. It means the same as its text, so a day has 24 hours. */
 export interface TemporalDuration {
   readonly [Symbol.toStringTag]: "Temporal.Duration";
+  toString(): string;
 }
 
 /** A `Temporal.Instant` or `Temporal.ZonedDateTime`. */
@@ -30,14 +33,4 @@ export type ExactTime = Date | TemporalTime;
 export function temporalAsText<Value>(value: Value): Exclude<Value, TemporalDuration | TemporalTime> | string;
 export function temporalAsText(value: unknown): unknown {
   return temporalKind(value) === undefined ? value : String(value);
-}
-
-/**
- * The Unix ms of an {@link ExactTime} from any realm, which are NaN for an invalid `Date`. Returns `undefined` for any
- * other value.
- */
-export function exactMs(value: unknown): number | undefined {
-  if (typeof value !== "object" || value === null) return undefined;
-  if (temporalKind(value) !== undefined) return (value as Partial<TemporalTime>).epochMilliseconds;
-  return typeof (value as Partial<Date>).getTime === "function" ? (value as Date).getTime() : undefined;
 }

@@ -10,7 +10,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger, Ports } from "../../core/engine/ports.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { type AbortOptions, signalOf, unlessAborted } from "../../core/support/abort.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 import { awaitingJobId } from "../../core/support/handler-tracker.ts";
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import { sleep } from "../../core/support/sleep.ts";
@@ -44,7 +44,7 @@ export interface EraseOptions extends AbortOptions {
    * How long to wait for handlers to stop and undos to run, once it has cancelled them all. Default: 30 s. In a step,
    * whose worker may be needed for them, it is 0 without `force`. It is also 0 in a test world.
    */
-  readonly timeout?: Duration | undefined;
+  readonly timeout?: DurationInput | undefined;
   /** After that wait, removes what is left, and lists the lost work in `givenUp` and `notRun`. Default `false`. */
   readonly force?: boolean | undefined;
 }

@@ -1,7 +1,7 @@
 /** Validates the options of `queue.doctor()` up front, so that a typo cannot turn an inspection into a repair. */
 
 import { type AbortOptions, signalOf } from "../../core/support/abort.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { FINDINGS_MAX } from "../doctor/doctor.ts";
@@ -19,7 +19,7 @@ export interface DoctorOptions extends AbortOptions {
   /** Maximum findings to list, 1 to 10,000; default 1000. The rest are still counted and repaired. */
   readonly limit?: number;
   /** Reports leases that expired longer ago than this; default `"5m"`. */
-  readonly overdue?: Duration;
+  readonly overdue?: DurationInput;
 }
 
 /**

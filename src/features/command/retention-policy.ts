@@ -8,7 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { MS_MAX } from "../../core/support/defaults.ts";
-import { assertUnit, type DurationText, durationWithin, lacksUnit } from "../../core/support/duration.ts";
+import { assertUnit, type DurationWithUnit, durationWithin, lacksUnit } from "../../core/support/duration.ts";
 import { durationText } from "../../core/support/duration-text.ts";
 import { assertKnownOptions, assertWhole, invalidOption } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -19,7 +19,7 @@ import { DEAD_KEPT_BY_CHOICE, DEAD_KEPT_DEFAULT, KEEP_ALL } from "../../protocol
  * Which finished jobs to keep: none (`true`), all (`false`), the newest N, or `{ count, age }`. The count applies to
  * the whole queue, the age to each job. The age needs a unit, as in `"1d"`.
  */
-export type Retention = boolean | number | { readonly count?: number; readonly age?: DurationText };
+export type Retention = boolean | number | { readonly count?: number; readonly age?: DurationWithUnit };
 
 /** A {@link Retention} in a job's stored options, where the age is in ms. */
 export type StoredRetention = Retention | { readonly count?: number; readonly age: number };
@@ -72,7 +72,7 @@ export function checkedRetention(value: Retention | undefined, option: string): 
 /** Returns a stored retention in the form that a caller must pass. */
 export function restoredRetention(stored: StoredRetention | undefined): Retention | undefined {
   if (typeof stored !== "object" || !lacksUnit(stored?.age)) return stored as Retention | undefined;
-  return { ...stored, age: durationText(Number(stored.age)) as DurationText };
+  return { ...stored, age: durationText(Number(stored.age)) };
 }
 
 /** The retention options. */

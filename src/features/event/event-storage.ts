@@ -5,7 +5,8 @@
 
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { MS_MAX } from "../../core/support/defaults.ts";
-import { type DurationInput, durationMs } from "../../core/support/duration.ts";
+import { type DurationWithUnit, keptMs } from "../../core/support/duration.ts";
+import { durationText } from "../../core/support/duration-text.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { EVENT_STORAGE_BYTES_MIN } from "../../protocol/shared-values.ts";
@@ -19,7 +20,7 @@ export interface EventKeeping {
   /** Approximate size limit in bytes, 64 KiB to 2^53 - 1. Default 10,000,000. */
   readonly maxBytes?: number;
   /** Age limit, applied at the next event. Default 7 days; 0 for no limit. */
-  readonly maxAge?: DurationInput;
+  readonly maxAge?: DurationWithUnit | 0;
 }
 
 /** The queue's `events` option. */
@@ -29,14 +30,14 @@ export interface EventsOption extends EventKeeping {
 }
 
 const BYTES_DEFAULT = 10_000_000;
-const AGE_MS_DEFAULT = 7 * 86_400_000;
+const AGE_DEFAULT = "7d";
 
 /** Converts the limits to their stored form. Throws `invalid_option` or `unknown_option`. */
 function boundsOf(keeping: EventKeeping): { readonly bytes: number; readonly ms: number } {
   assertKnownOptions(keeping, { owner: "keepEvents", known: ["maxBytes", "maxAge"] });
-  const { maxBytes = BYTES_DEFAULT, maxAge = AGE_MS_DEFAULT } = keeping;
+  const { maxBytes = BYTES_DEFAULT, maxAge = AGE_DEFAULT } = keeping;
   assertWhole(maxBytes, "maxBytes", { min: EVENT_STORAGE_BYTES_MIN, max: MS_MAX });
-  return { bytes: maxBytes, ms: durationMs(maxAge, "maxAge") };
+  return { bytes: maxBytes, ms: keptMs(maxAge, "maxAge") };
 }
 
 /** Validates the queue's `events` option. Throws `invalid_option` or `unknown_option`. */
@@ -77,5 +78,5 @@ export async function readEventKeeping({ engine, queue }: QueuePlace): Promise<E
   const fields = await readHashFields(engine, new QueueKeys(queue).meta, ["events_bytes", "events_ms"]);
   const [bytes, ms] = fields.map(Number);
   if (bytes === undefined || !Number.isSafeInteger(bytes) || bytes < EVENT_STORAGE_BYTES_MIN) return undefined;
-  return { maxBytes: bytes, maxAge: ms !== undefined && Number.isSafeInteger(ms) ? ms : 0 };
+  return { maxBytes: bytes, maxAge: ms !== undefined && Number.isSafeInteger(ms) && ms > 0 ? durationText(ms) : 0 };
 }

@@ -2,7 +2,7 @@
 
 import { type AbortOptions, signalOf, unlessAborted } from "../../core/support/abort.ts";
 import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
-import type { Duration } from "../../core/support/duration.ts";
+import type { DurationInput } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
@@ -43,7 +43,7 @@ export type CheckedHandler<Payloads> =
 /** The options of a check. The codec and the definition are the queue's. */
 export interface ReplayOptions extends Pick<WorkerOptions, "schemas" | "workflows" | "queues">, AbortOptions {
   /** How long a replay may take from one step to the next. Default: 30 seconds. */
-  readonly timeout?: Duration | undefined;
+  readonly timeout?: DurationInput | undefined;
 }
 
 /** A job that the handler does not match. `version` is the one on which it started. */

@@ -7,6 +7,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
+import { type PointInTime, pointMs } from "../../core/support/due-time.ts";
 import { assertKnownOptions, assertWhole, isName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
@@ -41,7 +42,7 @@ export interface ReadRange {
 }
 
 /** What a trim keeps: the newest `maxLength` records, or those since `from`. */
-export type TrimWindow = { readonly maxLength: number } | { readonly from: Date | number };
+export type TrimWindow = { readonly maxLength: number } | { readonly from: PointInTime };
 
 /** Maximum records per read. A reply must fit in memory twice. */
 export const READ_COUNT_MAX = 100_000;
@@ -102,14 +103,14 @@ export class Streams {
   async readWindow(
     queue: string,
     stream: string,
-    { from, to, count }: { readonly from: Date | number; readonly to: Date | number; readonly count?: number },
+    { from, to, count }: { readonly from: PointInTime; readonly to: PointInTime; readonly count?: number },
   ): Promise<StreamRecord[]> {
     const bounds = windowRange(from, to);
     return await this.read(queue, stream, count === undefined ? bounds : { ...bounds, count });
   }
 
   /** Reads the records created at or after a timestamp. */
-  async readSince(queue: string, stream: string, from: Date | number, count?: number): Promise<StreamRecord[]> {
+  async readSince(queue: string, stream: string, from: PointInTime, count?: number): Promise<StreamRecord[]> {
     const bounds = { from: windowFloor(from) };
     return await this.read(queue, stream, count === undefined ? bounds : { ...bounds, count });
   }
@@ -205,12 +206,12 @@ function archivedKey(queue: string, stream: string): Bytes {
 }
 
 /** The lowest entry id of a timestamp. */
-export function windowFloor(at: Date | number): string {
+export function windowFloor(at: PointInTime): string {
   return `${instant(at, "from")}-0`;
 }
 
 /** The highest entry ID that can be generated at a timestamp. */
-export function windowCeiling(at: Date | number): string {
+export function windowCeiling(at: PointInTime): string {
   return `${instant(at, "to")}-${ENTRY_TAIL_MAX}`;
 }
 
@@ -221,7 +222,7 @@ function appendParts(key: Bytes, { id, fields }: RecordDraft): Bytes[] {
 
 function trimParts(window: TrimWindow, sign: "~" | "="): Bytes[] {
   assertKnownOptions(window ?? null, TRIM_TABLE);
-  const { maxLength, from } = window as { readonly maxLength?: number; readonly from: Date | number };
+  const { maxLength, from } = window as { readonly maxLength?: number; readonly from: PointInTime };
   if (maxLength !== undefined && from !== undefined) {
     throw new EchoMQError("invalid_option", "trim needs exactly one of maxLength and from", {
       details: { option: "from" },
@@ -235,12 +236,16 @@ function trimParts(window: TrimWindow, sign: "~" | "="): Bytes[] {
 }
 
 /** Converts to Unix milliseconds, dropping any fraction. */
-function instant(at: Date | number, name: string): number {
-  const ms = Math.floor(Number(at));
-  if (Number.isSafeInteger(ms) && ms >= 0 && (typeof at === "number" || at instanceof Date)) return ms;
-  throw new EchoMQError("invalid_window", `${name} must be a Date or Unix milliseconds, not ${quote(at)}`, {
-    details: { value: at },
-  });
+function instant(at: PointInTime, name: string): number {
+  const ms = Math.floor(pointMs(at));
+  if (Number.isSafeInteger(ms) && ms >= 0) return ms;
+  throw new EchoMQError(
+    "invalid_window",
+    `${name} must be a Date or Unix milliseconds, or another time with an offset, not ${quote(at)}`,
+    {
+      details: { value: at },
+    },
+  );
 }
 
 /** Returns an operational error, for a list of outcomes, and throws any other. */
@@ -250,7 +255,7 @@ export function asEchoMQError(error: unknown): EchoMQError {
 }
 
 /** Returns the range between two timestamps, inclusive. Throws `invalid_window`. */
-export function windowRange(from: Date | number, to: Date | number): ReadRange {
+export function windowRange(from: PointInTime, to: PointInTime): ReadRange {
   if (instant(to, "to") < instant(from, "from")) {
     const end = new Date(Number(to)).toISOString();
     throw new EchoMQError("invalid_window", `The window's end, ${end}, must not be before its start`);

@@ -12,7 +12,7 @@ import { queueStatus } from "../../core/engine/node-status.ts";
 import { type AbortOptions, abortableWait } from "../../core/support/abort.ts";
 import { Waits } from "../../core/support/condition-waits.ts";
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
-import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 import { Emitter } from "../../core/support/emitter.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
@@ -166,7 +166,7 @@ export class StreamConsumerCore implements AsyncDisposable {
    *
    * @param options.timeout how long handlers may take; default 25 s.
    */
-  close(options: { readonly timeout?: Duration } = {}): Promise<void> {
+  close(options: { readonly timeout?: DurationInput } = {}): Promise<void> {
     assertKnownOptions(options, { owner: "close", known: ["timeout"] });
     const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
     this.#closing ??= this.#close(timeoutMs);

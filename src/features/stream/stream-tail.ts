@@ -5,6 +5,7 @@
  * buffered, with no read-ahead.
  */
 
+import { type PointInTime, pointMs } from "../../core/support/due-time.ts";
 import { assertKnownOptions, assertWhole, invalidOption } from "../../core/support/option-check.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -23,7 +24,7 @@ export interface TailSignal {
 /** Options of `tail`. */
 export interface TailOptions {
   /** Where to start: `now` (default), `start` (the oldest record), a timestamp, or after a record ID. */
-  readonly from?: "now" | "start" | Date | number | { readonly after: string };
+  readonly from?: "now" | "start" | PointInTime | { readonly after: string };
   /** Records per page, 1 to 1000. Default 100. */
   readonly page?: number;
   /** Ends the tail, without an error. */
@@ -61,12 +62,12 @@ function positionAfter(entryId: string): Position {
 function startOf(from: NonNullable<TailOptions["from"]>): Position | "now" {
   if (from === "now") return "now";
   if (from === "start") return { bound: "-", above: "0-0" };
-  if (typeof from === "number" || from instanceof Date) {
-    const bound = windowFloor(from);
+  if (typeof from === "number" || from instanceof Date || !Number.isNaN(pointMs(from))) {
+    const bound = windowFloor(from as PointInTime);
     const ms = Number(bound.split("-")[0]);
     return { bound, above: ms === 0 ? "0-0" : `${ms - 1}-${Number.MAX_SAFE_INTEGER}` };
   }
-  if (typeof from === "object" && from !== null && typeof from.after === "string") {
+  if (typeof from === "object" && from !== null && "after" in from && typeof from.after === "string") {
     return positionAfter(/^\d+-\d+$/.test(from.after) ? from.after : entryIdOf(from.after));
   }
   throw invalidOption("from", '"now", "start", a timestamp or { after: id }', from);

@@ -93,7 +93,7 @@ export function laneSettings({ own, weight }: LaneStatus): LaneSettings {
 }
 
 export function retentionSettings(retention: Retention | undefined): RetentionSettings {
-  if (typeof retention === "object") return { count: retention.count ?? "all", age: retention.age ?? null };
+  if (typeof retention === "object") return { count: retention.count ?? "all", age: retention.age?.toString() ?? null };
   if (typeof retention === "boolean") return { count: retention ? 0 : "all", age: null };
   return { count: retention ?? null, age: null };
 }

@@ -38,7 +38,10 @@ export interface AddedJobRecord<Data = unknown, Name extends string = string> {
 }
 
 /** A deeply partial value. */
-export type PartOf<Value> = Value extends readonly unknown[] | Date
+export type PartOf<Value> = Value extends
+  | readonly unknown[]
+  | Date
+  | { readonly [Symbol.toStringTag]: `Temporal.${string}` }
   ? Value
   : Value extends object
     ? { readonly [Name in keyof Value]?: PartOf<Value[Name]> }

@@ -3,7 +3,9 @@
  * must be equal, and matchers such as `expect.any(String)` are supported.
  */
 
+import { temporalAsText } from "../../core/support/time-values.ts";
 import { unlessThrown } from "../../core/support/unless-thrown.ts";
+import { temporalKind } from "../../protocol/temporal-kind.ts";
 
 /** Maximum differences reported per comparison. */
 export const DIFFERENCES_MAX = 10;
@@ -45,8 +47,9 @@ export function shown(value: unknown): string {
   return text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
 }
 
-/** Compares dates by timestamp, even after JSON serialization. */
+/** Compares dates by timestamp and Temporal values by text, even after JSON serialization. */
 function isSameInstant(pattern: unknown, actual: unknown): boolean {
+  if (temporalKind(pattern) !== undefined) return String(pattern) === temporalAsText(actual);
   if (!(pattern instanceof Date)) return false;
   return (typeof actual === "string" || actual instanceof Date) && new Date(actual).getTime() === pattern.getTime();
 }

@@ -97,7 +97,7 @@ export interface AddStep {
   /** `send` sends one message after each of these pauses, with the job's label as its `jobId`. */
   readonly gapsMs?: readonly number[];
   /** With this, each message is followed by a redelivery of the first. */
-  readonly keyTtl?: number;
+  readonly keyTtl?: "1d";
   /** The timeout of `addAndWait`. By default it outlasts the program. */
   readonly waitMs?: number;
 }

@@ -99,6 +99,18 @@ describe("options", () => {
     assertType<DurationInput>("5x");
   });
 
+  it("accept Temporal values where they accept text or a Date", () => {
+    const [span, zoned] = [Temporal.Duration.from("PT5M"), Temporal.Now.zonedDateTimeISO()];
+    assertType<JobOptions>({ delay: zoned, backoff: span, removeOnFail: { age: span } });
+    assertType<JobOptions>({ delay: zoned.toInstant(), deduplication: { id: "a", ttl: span } });
+    // @ts-expect-error a local time names no moment
+    assertType<JobOptions>({ delay: zoned.toPlainDateTime() });
+    // @ts-expect-error a moment is no duration
+    assertType<JobOptions>({ timeout: zoned });
+    // @ts-expect-error a ttl needs a unit
+    assertType<JobOptions>({ deduplication: { id: "a", ttl: 86_400 } });
+  });
+
   it("accept a backoff function for a worker, but not for a job", () => {
     assertType<Backoff>((attempt: number) => attempt * 1000);
     // @ts-expect-error a function cannot be stored

@@ -180,6 +180,8 @@ def in_python(options: dict[str, Any]) -> dict[str, Any]:
         options = options | {"backoff": backoff["delay"], "backoffType": backoff["type"]}
     if "deduplication" in options:
         options = options | {"deduplication": in_python(options["deduplication"])}
+    if isinstance(ttl := options.get("ttl"), str):
+        options = options | {"ttl": int(ttl.removesuffix("ms"))}
     durations = ("backoff", "delay", "keepResult", "lease", "shutdownTimeout", "timeout", "ttl")
     return {
         "".join(f"_{letter.lower()}" if letter.isupper() else letter for letter in name): (

@@ -15,7 +15,7 @@ const LEFT = Object.fromEntries(NAMES.map((name) => [name, "scheduled"]));
 /** Enough steps for a journal that is indexed and read in parts. */
 const LARGE_STEPS = 300;
 
-const ONCE = { key: "payment-1", keyTtl: DECADES_MS };
+const ONCE = { key: "payment-1", keyTtl: `${DECADES_MS}ms` } as const;
 
 interface Deploy {
   readonly version: 1 | 2;

@@ -17,7 +17,7 @@ export function localMsOf(time: Temporal.PlainDateTime): number {
  * cannot read, and fires the others.
  */
 export function assertTemporal(subject: string): void {
-  if ("Temporal" in globalThis) return;
+  if (globalThis.Temporal !== undefined) return;
   const advice = "Use a runtime that has it, or load a polyfill that defines the global.";
   throw new EchoMQError("unsupported", `${subject} needs Temporal, which this runtime lacks. ${advice}`);
 }

@@ -1,7 +1,7 @@
 /** The types of `queue.ask`. A job map with workflows allows only the messages for which they declare a reply. */
 
 import type { AbortOptions } from "../../../core/support/abort.ts";
-import type { Duration } from "../../../core/support/duration.ts";
+import type { DurationInput, DurationWithUnit } from "../../../core/support/duration.ts";
 import type { SendOptions, TypedJobToAdd } from "./send-message.ts";
 import type { IfWorkflow, MessagesOf, RepliesOf } from "./workflow-types.ts";
 
@@ -10,9 +10,9 @@ export interface AskOptions<Job = never> extends Pick<SendOptions<Job>, "add">, 
   /** Identifies the message. Asking the same job again with this key sends nothing, and gets the same reply. */
   readonly key?: string | undefined;
   /** How long the key and its reply are kept after the first ask. Default: `timeout` plus an hour. */
-  readonly keyTtl?: Duration | undefined;
+  readonly keyTtl?: DurationWithUnit | undefined;
   /** How long to wait for the reply: up to 24 days, default one minute. A timeout does not withdraw the message. */
-  readonly timeout?: Duration | undefined;
+  readonly timeout?: DurationInput | undefined;
   /**
    * For a message that only reads, such as a status request. It starts no successor if the job ends first, and throws
    * `full` once the mailbox is a quarter full, which leaves room for other messages. Not with `add`. Default `false`.

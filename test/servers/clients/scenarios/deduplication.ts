@@ -1,6 +1,5 @@
 /** `deduplication: { id, ttl }`, which is how a producer says "only once". */
 
-import { HOUR } from "../../../support/worlds/client-world.ts";
 import type { Scenario } from "../scenario.ts";
 
 /** IDs that are stored as they are, and ones that must be escaped. */
@@ -11,7 +10,7 @@ export const DEDUPLICATION: readonly Scenario[] = [
     title: "a deduplication ID is shared with Node.js, and a repeat returns the first job's ID",
     expected: IDS.map(() => ({ isSame: true, outcome: "deduplicated" })),
     async run(world) {
-      const adds = IDS.map((id) => ["add", "run", {}, { deduplication: { id, ttl: HOUR } }] as const);
+      const adds = IDS.map((id) => ["add", "run", {}, { deduplication: { id, ttl: "3600000ms" } }] as const);
       const ids = await world.call([...adds, ...adds].map((add) => [...add]));
       const repeats = await world.queue.addBulk(adds.map(([, name, data, opts]) => ({ name, data, opts })));
       return repeats.map(({ id, outcome }, at) => ({ isSame: id === ids[at] && id === ids[at + IDS.length], outcome }));
@@ -21,7 +20,7 @@ export const DEDUPLICATION: readonly Scenario[] = [
     title: "a deduplication ID outlasts its job only with a ttl",
     expected: { isDropped: [true, false], ttlMinutes: 60 },
     async run(world) {
-      const options = [{ id: "once", ttl: HOUR }, { id: "plain" }].map((deduplication) => ({ deduplication }));
+      const options = [{ id: "once", ttl: "3600000ms" }, { id: "plain" }].map((deduplication) => ({ deduplication }));
       const deliver = () =>
         world.call(options.map((opts) => ["add", "run", {}, { ...opts, jobId: opts.deduplication.id }]));
       const first = await deliver();

@@ -96,7 +96,7 @@ it("stays within 3,999 arguments per request", async () => {
     priority: 1,
     delay: 1,
     attempts: 2,
-    deduplication: { id: `d${n}`, ttl: 9000 },
+    deduplication: { id: `d${n}`, ttl: "9000ms" },
   });
   await queue.addBulk(Array.from({ length: 1000 }, (_, n) => ({ name: "a", data: {}, opts: opts(n) })));
   closing(new Worker("mail", () => {}, { connection, concurrency: 1000 }));

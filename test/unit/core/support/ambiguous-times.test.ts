@@ -2,7 +2,7 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { readOverrides } from "../../../../src/features/job/stored-options.ts";
-import { defineQueue, Limiter, type Queue, type Rate, snooze } from "../../../../src/index.ts";
+import { defineQueue, EventStream, Limiter, type Queue, type Rate, snooze } from "../../../../src/index.ts";
 import { createTestWorld, type TestWorld } from "../../../../src/integrations/testing/index.ts";
 import { errorOf } from "../../../support/errors.ts";
 
@@ -66,6 +66,56 @@ describe("a retention's age", () => {
   });
 });
 
+describe("the time for which something is remembered", () => {
+  const quick = { key: "k", timeout: 0 };
+  const calls = Object.entries<Call<never>>({
+    "deduplication.ttl": ({ queue }, ttl) => queue.add("a", {}, { deduplication: { id: "a", ttl } }),
+    "keyTtl of send": ({ queue }, keyTtl) => queue.send("ada", "paid", 1, { key: "k", keyTtl }),
+    "keyTtl of ask": ({ queue }, keyTtl) =>
+      queue.ask("ada", "paid", 1, { ...quick, keyTtl }).catch((error) => {
+        if (error.code === "invalid_option") throw error;
+      }),
+    "keyTtl as a default": ({ world }, keyTtl) => world.queue("q", { defaultSendOptions: { keyTtl } }),
+    olderThan: ({ queue }, olderThan) => queue.clean({ state: "dead", olderThan }),
+    "maxAge of a stream": ({ world: { connection } }, maxAge) =>
+      new EventStream("q", "s", { connection, maxAge }).close(),
+    "maxAge of events": ({ queue }, maxAge) => queue.keepEvents({ maxAge }),
+  });
+
+  it.each(calls)("needs a unit in %s", async (_, call) => {
+    for (const bare of [86_400, "86400"]) {
+      const error = await errorOf(async () => await call(setup(), bare as never));
+      expect(error).toMatchObject({
+        code: "invalid_option",
+        message: expect.stringContaining('"86400s" or "86400ms"'),
+      });
+    }
+    for (const time of ["1d", Temporal.Duration.from({ days: 1 })]) await call(setup(), time as never);
+  });
+
+  it("needs none for 0, and is read back with one", async () => {
+    const { queue } = setup();
+    await queue.add("a", {}, { deduplication: { id: "a", ttl: 0 } });
+    expect(await queue.clean({ state: "pending", olderThan: 0 })).toBe(1);
+    await queue.keepEvents({ maxAge: "90 min" });
+    await queue.keepEvents((await queue.keptEvents())!);
+    expect((await queue.keptEvents())?.maxAge).toBe("90m");
+  });
+
+  it("blocks a running workflow that has none, and undoes nothing", async () => {
+    const { world, queue } = setup();
+    const undone: string[] = [];
+    const mail = { queueName: "mail", name: "a", data: {}, opts: { deduplication: { id: "a", ttl: 5000 as never } } };
+    world.worker(queue.name, async (_, { step }) => {
+      await step.run("charge", () => 1, { undo: () => void undone.push("charge") });
+      await step.add("mail", mail);
+    });
+    const { id } = await queue.add("order", {});
+    await world.advance("1h");
+    expect([undone, (await queue.getJob(id))?.blocked]).toEqual([[], expect.anything()]);
+  });
+});
+
 describe("a timestamp in place of a duration", () => {
   const option =
     (opts: (ms: number) => object): Call<number> =>
@@ -80,10 +130,8 @@ describe("a timestamp in place of a duration", () => {
           option((ms) => ({ [name]: ms })),
         ]),
       ),
-      "deduplication.ttl": option((ttl) => ({ deduplication: { id: "a", ttl } })),
       defaultJobOptions: ({ world }, delay) => world.queue("q", { defaultJobOptions: { delay } }),
       changeDelay: async ({ queue }, ms) => queue.changeDelay((await queue.add("a", {}, { delay: "1h" })).id, ms),
-      clean: ({ queue }, olderThan) => queue.clean({ state: "dead", olderThan }),
       snooze: (_, ms) => snooze(ms),
     }),
   )("is refused in %s, unlike a number that means for ever", async (_, call) => {

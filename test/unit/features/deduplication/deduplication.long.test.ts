@@ -263,7 +263,7 @@ describe("a debounce", () => {
       [3000, 2],
       [6000, 4],
     ]);
-    const inWordsOfBullmq = { delay: 2000, deduplication: { id: "x", ttl: 2000, extend: true, replace: true } };
+    const inWordsOfBullmq = { delay: 2000, deduplication: { id: "x", ttl: "2000ms", extend: true, replace: true } };
     expect(await burst(inWordsOfBullmq)).toEqual([[6000, 4]]);
   });
 

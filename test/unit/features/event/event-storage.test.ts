@@ -68,7 +68,7 @@ describe("stored events", () => {
     await queue.add("before", {});
     expect(await queue.keptEvents()).toBeUndefined();
     await queue.keepEvents({ maxAge: "1d", maxBytes: 100_000 });
-    expect(await queue.keptEvents()).toEqual({ maxBytes: 100_000, maxAge: 86_400_000 });
+    expect(await queue.keptEvents()).toEqual({ maxBytes: 100_000, maxAge: "1d" });
     await queue.add("within", {});
     await queue.keepEvents(null);
     await queue.add("after", {});
@@ -119,7 +119,7 @@ describe("stored events", () => {
   it("are enabled by a queue option, pass the doctor, and are deleted by obliterate", async () => {
     const { ports, engine, queue, kept } = setup({ stream: true, maxBytes: 1_000_000 });
     await ports.clock.advance(0);
-    expect(await queue.keptEvents()).toEqual({ maxBytes: 1_000_000, maxAge: 604_800_000 });
+    expect(await queue.keptEvents()).toEqual({ maxBytes: 1_000_000, maxAge: "1w" });
     await queue.add("a", {});
     expect(await kept()).toHaveLength(1);
     expect(await checkInvariants(engine, "mail")).toEqual([]);

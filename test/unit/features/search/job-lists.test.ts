@@ -390,7 +390,7 @@ describe("a bulk action", () => {
     ["drain of delayed jobs", "cd", (queue) => queue.drain({ scheduled: true, lanes: false })],
     ["drain of lanes", "f", (queue) => queue.drain({ lanes: true })],
     ["clean", "cdef", (queue) => queue.clean({ state: "pending", lanes: false })],
-    ["clean by age", "abcdef", (queue) => queue.clean({ state: "pending", olderThan: 1, lanes: false })],
+    ["clean by age", "abcdef", (queue) => queue.clean({ state: "pending", olderThan: "1ms", lanes: false })],
   ])("%s treats a job name's lane as no lane, and a delay in an ordered lane as a delay", async (_, left, act) => {
     const { queue, names } = setup();
     await queue.setLimits({ names: { b: { max: 5, duration: "1h" } } });

@@ -56,7 +56,7 @@ export async function populate(engine: Engine, names: readonly [string, string] 
   await queue.lane("ordered").ordered(true);
   await queue.lane("paused").pause();
   await queue.add("once", 1, { deduplication: { id: "for-ever" } });
-  await queue.add("throttled", 1, { deduplication: { id: "a while", ttl: 3_600_000 } });
+  await queue.add("throttled", 1, { deduplication: { id: "a while", ttl: "3600000ms" } });
   await queue.upsertJobScheduler("nightly", { pattern: "0 3 * * *" }, { name: "report", data: { deep: [1, 2] } });
   const generateId = createIdGenerator({ node: 7, clock: () => engine.ports.clock.now() });
   await jobs.enqueue(name, generateId("JOB"), BINARY);

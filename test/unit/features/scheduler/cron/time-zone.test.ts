@@ -34,3 +34,13 @@ it("follows Egypt's three changes in August and September 2010", () => {
     expect(zone.segmentAt(ms).offsetMs).toBe(zone.offsetAt(ms));
   }
 });
+
+it.each([
+  ["PST", -7],
+  ["JST", 9],
+  ["SystemV/PST8PDT", -7],
+  ["SystemV/HST10", -10],
+  ["+05:30", 5.5],
+])("still reads %s, which a stored schedule may have", (name, hours) => {
+  expect(new TimeZone(name).offsetAt(Date.parse("2027-07-01"))).toBe(hours * HOUR);
+});

@@ -60,9 +60,9 @@ it("a key that a retry has reopened starts no new job after a cancellation", asy
 
 it("rejects a keyTtl that could not work", async () => {
   const { queue } = stepWorld(() => {});
-  for (const options of [{ keyTtl: 1 }, { key: "k", keyTtl: 0 }, { key: "k".repeat(247), keyTtl: 1 }])
+  for (const options of [{ keyTtl: "1ms" }, { key: "k", keyTtl: 0 }, { key: "k".repeat(247), keyTtl: "1ms" }])
     await expect(queue.send("ada", "paid", 1, options)).rejects.toMatchObject({ code: "invalid_option" });
-  expect(await queue.send("ada", "paid", 1, { key: "k".repeat(246), keyTtl: 1 })).toBe("gone");
+  expect(await queue.send("ada", "paid", 1, { key: "k".repeat(246), keyTtl: "1ms" })).toBe("gone");
 });
 
 it.each([

@@ -13,7 +13,10 @@ const codeOf = (call: Promise<unknown>) => call.catch(({ code }: { code: string 
 
 describe("how long a key outlasts its job", () => {
   const setup = () =>
-    loggedShop({ flow: echo }, { worker: { removeOnComplete: true }, queue: { defaultSendOptions: { keyTtl: 9000 } } });
+    loggedShop(
+      { flow: echo },
+      { worker: { removeOnComplete: true }, queue: { defaultSendOptions: { keyTtl: "9000ms" } } },
+    );
   const lifetimes = async ({ engine }: ReturnType<typeof setup>) => {
     const keys = (await engine.command(["KEYS", "*%?k:*"])) as string[];
     return await Promise.all(keys.map((key) => engine.command(["PTTL", key])));
@@ -21,7 +24,7 @@ describe("how long a key outlasts its job", () => {
 
   it.each([
     [{ key: "k", add }, [9000]],
-    [{ key: "k", add, keyTtl: 70 }, [70]],
+    [{ key: "k", add, keyTtl: "70ms" }, [70]],
     [{ key: "k", keyTtl: "20s" }, [20_000]],
     [{ key: "k" }, []],
     [{ add }, []],
@@ -37,7 +40,7 @@ describe("how long a key outlasts its job", () => {
     [{ add }, 60_300],
     [{ key: "k" }, 3_600_300],
     [{ key: "k", add }, 9000],
-    [{ key: "k", add, keyTtl: 7000 }, 7000],
+    [{ key: "k", add, keyTtl: "7000ms" }, 7000],
   ])("ask with %j: %i", async (options, ms) => {
     const site = setup();
     await site.run("flow", { jobId: "ada" });
@@ -48,7 +51,7 @@ describe("how long a key outlasts its job", () => {
 
 it("a key belongs to one jobId, and to either send or ask", async () => {
   const { queue, settled } = loggedShop({ flow: echo });
-  const options = { add, key: "süß", keyTtl: 9000 };
+  const options = { add, key: "süß", keyTtl: "9000ms" };
   for (const id of ["ada", "bob"]) {
     expect(await settled(queue.send(id, "grün", 0, options))).toBe("sent");
     expect(await settled(queue.ask(id, "grün", id, options))).toBe(id);
@@ -109,9 +112,9 @@ it("send and ask refuse bad arguments, and ask says that nothing was sent", asyn
   for (const [name, options, code] of [
     ["", { add }, "invalid_name"],
     ["go", { add, key: "" }, "invalid_name"],
-    ["go", { add, keyTtl: 5 }, "invalid_option"],
+    ["go", { add, keyTtl: "5ms" }, "invalid_option"],
     ["go", { add, key: "k", keyTtl: 0 }, "invalid_option"],
-    ["go", { add, key: "k".repeat(247), keyTtl: 5 }, "invalid_option"],
+    ["go", { add, key: "k".repeat(247), keyTtl: "5ms" }, "invalid_option"],
     ["go", { add: { ...add, options: {} } }, "unknown_option"],
     ["go", { add: { ...add, opts: { jobId: "bob" } } }, "unknown_option"],
     ["go", { add: {} }, "invalid_name"],
@@ -143,7 +146,7 @@ it("names the full lane of a job that send cannot add", async () => {
   const { queue } = loggedShop({});
   await queue.pause();
   await queue.setLimits({ lanes: { maxWaiting: 1 } });
-  const options = { add: { ...add, opts: { lane: "zoë", priority: 3 } }, key: "k", keyTtl: 50 };
+  const options = { add: { ...add, opts: { lane: "zoë", priority: 3 } }, key: "k", keyTtl: "50ms" };
   await queue.send("ada", "go", 1, options);
   await expect(queue.send("bob", "go", 1, options)).rejects.toMatchObject({
     code: "backlog_full",
