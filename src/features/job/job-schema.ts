@@ -88,7 +88,7 @@ export function schemasForWrites(
 ): CheckedSchemas | undefined {
   if (schemas === undefined) return undefined;
   const reread = async (data: unknown) =>
-    codec.isJson ? codec.asDecoded(data) : await codec.decode(await codec.encode(data, bytesMax), bytesMax);
+    codec.isJson ? codec.asDecoded(data, bytesMax) : await codec.decode(await codec.encode(data, bytesMax), bytesMax);
   const adapted: [string, StandardSchema][] = [];
   for (const [name, schema] of Object.entries(schemas)) {
     if (schema === undefined) continue;

@@ -62,7 +62,7 @@ export function isPlainInstance(object: object): boolean {
 
 /**
  * Whether this is a class instance's `_property` with a function at any depth: a library's own machinery, such as
- * `_types` in what `pool.query` of `pg` returns. `value` must have no cycle.
+ * `_types` in what `pool.query` of `pg` returns.
  *
  * The rule is narrow on purpose. If every function were left out, an axios response could be stored, and with it its
  * request's `Authorization` header. And `{ amount: cart.total }`, with a forgotten call, would lose its amount.
@@ -71,10 +71,15 @@ export function isInternalProperty(owner: object, key: string, value: unknown): 
   return key.startsWith("_") && !isContainer(owner) && holdsFunction(value);
 }
 
-function holdsFunction(value: unknown): boolean {
-  if (typeof value !== "object" || value === null) return typeof value === "function";
-  // An object with `toJSON`, such as a decimal number, has chosen what is stored.
-  return typeof Reflect.get(value, "toJSON") !== "function" && Object.values(value).some(holdsFunction);
+function holdsFunction(root: unknown): boolean {
+  const values = new Set([root]);
+  for (const value of values) {
+    if (typeof value === "function") return true;
+    // An object with `toJSON`, such as a decimal number, has chosen what is stored.
+    if (typeof value !== "object" || value === null || typeof Reflect.get(value, "toJSON") === "function") continue;
+    for (const member of Object.values(value)) if (member === Object(member)) values.add(member);
+  }
+  return false;
 }
 
 /** Whether a value is an array or a plain object, of any realm. */

@@ -24,12 +24,18 @@ export function jsonBytes(bytes: Uint8Array & { readonly toJSON?: () => JsonByte
   return bytes.toJSON?.() ?? { type: "Buffer", data: Array.from(bytes) };
 }
 
-/** Turns the bytes in a parsed or cloned value into `Buffer`s, in place. The value must have no cycle. */
-export function withBuffers(value: unknown): unknown {
+/**
+ * Turns the bytes in a parsed or cloned value into `Buffer`s, in place.
+ *
+ * @param seen an empty set, if the value may have shared parts.
+ */
+export function withBuffers(value: unknown, seen?: Set<object>): unknown {
   const root = [value];
   // Another producer's JSON can be nested too deeply for recursion.
   const open: object[] = [root];
   for (let owner = open.pop(); owner !== undefined; owner = open.pop()) {
+    if (seen?.has(owner) === true) continue;
+    seen?.add(owner);
     for (const key of Array.isArray(owner) ? owner.keys() : Object.keys(owner)) {
       const member: unknown = Reflect.get(owner, key);
       if (typeof member !== "object" || member === null) continue;

@@ -10,7 +10,7 @@
  */
 
 import { unlessThrown } from "../../core/support/unless-thrown.ts";
-import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { bytesFrom, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { LOST, type Loss, type Losses, lossOf, lostValue } from "./lost-parts.ts";
 
 const DIGITS = " \t\n\r";
@@ -18,11 +18,19 @@ const DIGITS = " \t\n\r";
 /** Tells a record from the line break or indentation with which another producer may end its JSON. */
 const START = "\t\r\t\r";
 
+/** The four digits of each byte. */
+const BYTE_DIGITS = Array.from({ length: 256 }, (_, byte) =>
+  [6, 4, 2, 0].map((shift) => DIGITS[(byte >> shift) & 3]).join(""),
+);
+
 /** Returns the text that follows the JSON of a value with these losses. */
 export function lossRecord(losses: Losses): string {
-  const digitsOf = (char: string): string =>
-    [6, 4, 2, 0].map((shift) => DIGITS[(char.charCodeAt(0) >> shift) & 3]).join("");
-  return START + Array.from(bytesOf(JSON.stringify(losses)), digitsOf).join("");
+  return START + Array.from(bytesOf(JSON.stringify(losses)), (char) => BYTE_DIGITS[char.charCodeAt(0)]).join("");
+}
+
+/** The length that losses with JSON of this length take in a record. */
+export function recordLength(jsonLength: number): number {
+  return 4 * jsonLength;
 }
 
 /** Returns why nothing of a value is in this JSON, for a reader that shows the text. Its `{}` is no data. */
@@ -35,11 +43,10 @@ export function recordedLosses(json: string): unknown {
   if (json.charCodeAt(json.length - 1) > 0x20) return undefined;
   const record = json.slice(json.trimEnd().length);
   if (!record.startsWith(START)) return undefined;
-  let bytes: Bytes = "";
-  for (let at = START.length; at < record.length; at += 4) {
-    let byte = 0;
-    for (const digit of record.slice(at, at + 4)) byte = 4 * byte + DIGITS.indexOf(digit);
-    bytes += String.fromCharCode(byte);
+  const bytes = new Uint8Array(Math.ceil((record.length - START.length) / 4));
+  for (let at = START.length; at < record.length; at++) {
+    const place = (at - START.length) >> 2;
+    bytes[place] = 4 * (bytes[place] ?? 0) + DIGITS.indexOf(record.charAt(at));
   }
-  return unlessThrown((): unknown => JSON.parse(textOf(bytes)));
+  return unlessThrown((): unknown => JSON.parse(textOf(bytesFrom(bytes))));
 }

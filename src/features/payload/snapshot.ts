@@ -49,7 +49,7 @@ function copyObject(part: object, walk: Walk): unknown {
   const { toJSON } = part as { readonly toJSON?: unknown };
   if (walk.encoding === "json" && typeof toJSON === "function") {
     const { kept, losses } = splitValue(part, { ...RULES.copy, convertBytes: (bytes) => copyOf(bytes, walk) });
-    return withLosses(kept, losses);
+    return withLosses(kept, losses, new Set());
   }
   const isArray = Array.isArray(part);
   if (!isArray && Object.prototype.toString.call(part) !== "[object Object]") return part;
