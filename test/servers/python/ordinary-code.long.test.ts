@@ -98,6 +98,56 @@ Worker("models", charge, backoff=0).run()`);
     ]);
   });
 
+  it("is stored with the error that a with block has replaced, unless it has translated that", async (context) => {
+    const { queue, start, ended } = await openFixture(python, context);
+    start(`
+import contextlib
+@contextlib.asynccontextmanager
+async def transaction(name):
+    try:
+        yield
+    except Exception:
+        if name == "translated":
+            raise RuntimeError("rollback failed") from None
+        try:
+            raise OSError("socket closed")
+        except OSError as error:
+            raise RuntimeError("rollback failed") from error
+async def charge(job):
+    if job.name == "handled":
+        try:
+            raise UnrecoverableError("declined")
+        except UnrecoverableError:
+            raise RuntimeError("try again")
+    async with transaction(job.name):
+        raise UnrecoverableError("declined")
+Worker("models", charge, backoff=0).run()`);
+    const run = async (name: string) => await ended(await queue.add(name, 0, { attempts: 2 }));
+    const { attempts, lastError } = await run("closing");
+    expect([attempts, parseJobError(lastError)]).toMatchObject([
+      1,
+      {
+        name: "SuppressedError",
+        extendsUnrecoverable: true,
+        errors: [{ message: "declined" }, { message: "rollback failed", cause: { message: "socket closed" } }],
+      },
+    ]);
+    const hidden = { attempts: 2, lastError: expect.not.stringContaining("declined") };
+    expect([await run("translated"), await run("handled")]).toMatchObject([hidden, hidden]);
+  });
+
+  it("refuses shared lists without writing them out", async (context) => {
+    const { queue, start, ended } = await openFixture(python, context);
+    start(`
+def load(job):
+    value = [1]
+    for _ in range(40):
+        value = [value, {"again": value}]
+    Queue("models").add("load", value)
+Worker("models", load).run()`);
+    expect((await ended(await queue.add("load", 0, ONCE))).lastError).toContain("payload_too_large");
+  });
+
   it("does not keep the handler's variables, and ends no coroutine that has passed it on", async (context) => {
     const { queue, start } = await openFixture(python, context);
     const worker = start(`
