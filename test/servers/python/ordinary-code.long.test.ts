@@ -124,7 +124,7 @@ async def charge(job):
 Worker("models", charge, backoff=0).run()`);
     const run = async (name: string) => await ended(await queue.add(name, 0, { attempts: 2 }));
     const { attempts, lastError } = await run("closing");
-    expect([attempts, parseJobError(lastError)]).toMatchObject([
+    expect([attempts, parseJobError(String(lastError))]).toMatchObject([
       1,
       {
         name: "SuppressedError",

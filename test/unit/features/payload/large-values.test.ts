@@ -104,8 +104,8 @@ it("does not count an internal property, which is not stored", () => {
   expect(roundTrip(new Result())).toEqual({ rows: [1] });
 });
 
-it("never takes a value for longer than its JSON", () => {
-  fc.assert(
+it("never takes a value for longer than its JSON", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (json) => {
       const value = [json, json, { none: undefined }];
       const { length } = JSON.stringify(value);

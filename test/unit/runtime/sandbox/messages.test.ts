@@ -83,7 +83,8 @@ describe("a thrown value", () => {
     const first = new SuppressedError(new RangeError("unlock failed"), new UnrecoverableError("declined"));
     const copy = copied(new SuppressedError(new TypeError("rollback failed"), first));
     expect([copy.constructor, controlOf(copy)]).toEqual([SuppressedError, { kind: "unrecoverable" }]);
-    expect([copy.suppressed.suppressed, copy.suppressed.error, copy.error].map(String)).toEqual([
+    const inner = copy.suppressed as SuppressedError;
+    expect([inner.suppressed, inner.error, copy.error].map(String)).toEqual([
       "UnrecoverableError: declined",
       "RangeError: unlock failed",
       "TypeError: rollback failed",

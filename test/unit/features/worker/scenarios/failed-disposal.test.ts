@@ -12,11 +12,12 @@ import { stepWorld } from "../../../../support/worlds/test-world.ts";
 
 /** Runs `work` with a resource that throws `closing`. */
 async function withResource(work: () => unknown, closing: unknown = new Error("rollback failed")): Promise<void> {
-  await using _resource = { [Symbol.asyncDispose]: () => Promise.reject(closing as Error) };
+  await using resources = new AsyncDisposableStack();
+  resources.defer(() => Promise.reject(closing));
   await work();
 }
 
-const failWith = (error: unknown, closing?: unknown) => withResource(() => Promise.reject(error as Error), closing);
+const failWith = (error: unknown, closing?: unknown) => withResource(() => Promise.reject(error), closing);
 
 /** BullMQ's class, which names an error after its subclass. */
 const ForeignError = class UnrecoverableError extends Error {
