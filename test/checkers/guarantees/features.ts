@@ -151,7 +151,7 @@ const JOB_OPTIONS: Record<string, Feature> = {
     { roles: ["single", "leaf", "template"], weight: 2 },
   ),
   throttle: deduplicate("throttle", "DeduplicationOptions.ttl DeduplicationOptions.extend", (t) => ({
-    ttl: t.ms(2, 20),
+    ttl: `${t.ms(2, 20)}ms`,
     extend: t.chance(),
   })),
   replace: deduplicate("replace", "DeduplicationOptions.replace", () => ({ replace: true })),
@@ -310,7 +310,7 @@ const ADDS: Record<string, Feature> = {
     adds: (t) => {
       const workflow = { failures: 0, run: {}, sleepMs: t.ms(0, 3), wait: { for: "go", timeout: t.ms(1, 4) } };
       const gapsMs = t.times(2, 5, () => t.ms(0, 12));
-      return [{ do: "send", jobs: [t.job("parent", { workflow })], gapsMs, keyTtl: 86_400_000 }];
+      return [{ do: "send", jobs: [t.job("parent", { workflow })], gapsMs, keyTtl: "1d" }];
     },
   },
   "outage of a key": {
@@ -605,7 +605,7 @@ const OPERATOR: Record<string, Feature> = {
     acts: (t) => [
       t.call("clean", {
         state: t.oneOf("pending", "scheduled", "awaiting_children", "dead", "completed"),
-        olderThan: t.ms(0, 3),
+        olderThan: `${t.ms(0, 3)}ms`,
         limit: t.int(1, 5),
       }),
     ],

@@ -45,6 +45,11 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
   // One entry per changed rule, named by a sentence that states it.
   "The output of an unfinished job does not expire after a year": ({ outcomes, stored }) =>
     outcomes.length === 0 && stored.every(outlastsRelease),
+  "A full backlog does not skip the occurrence of a scheduler whose jobs have finished": (difference) =>
+    difference.command === "FIRE" &&
+    difference.releasedReply === 2 &&
+    difference.reply !== 2 &&
+    difference.stored.some(({ released }) => released["skip_why"] === "backlog"),
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
