@@ -36,6 +36,7 @@ export interface NodeSqliteDatabase {
   prepare(text: string): {
     run(...values: unknown[]): { readonly changes: number | bigint };
     all(...values: unknown[]): unknown[];
+    setReturnArrays?(isEnabled: boolean): void;
   };
 }
 

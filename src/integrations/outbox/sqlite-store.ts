@@ -96,7 +96,13 @@ function isBusy(error: unknown): boolean {
 
 export function sqliteStore(database: SqliteClient, clock: Clock): OutboxStore {
   const run = (text: string, ...values: unknown[]) => Number(database.prepare(text).run(...values).changes);
-  const all = (text: string, ...values: unknown[]) => database.prepare(text).all(...values);
+
+  function all(text: string, ...values: unknown[]): unknown[] {
+    const statement = database.prepare(text);
+    // The application may have opened a database of `node:sqlite` with `returnArrays`.
+    if ("setReturnArrays" in statement) statement.setReturnArrays?.(false);
+    return statement.all(...values);
+  }
 
   /** SQLite waits for a lock by blocking the event loop, which the lock's holder may need in order to commit. */
   function withShortLockWait<Result>(work: () => Result): Result {

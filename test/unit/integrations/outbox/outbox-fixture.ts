@@ -1,6 +1,6 @@
 /** An outbox on virtual time. Its table is in a SQLite database in memory. */
 
-import { DatabaseSync } from "node:sqlite";
+import { DatabaseSync, type DatabaseSyncOptions } from "node:sqlite";
 import { onTestFinished } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import type { SqliteDatabase } from "../../../../src/integrations/outbox/clients.ts";
@@ -13,9 +13,9 @@ export function failDeletes(text: string): void {
   if (text.startsWith("DELETE")) throw new Error("The disk has failed");
 }
 
-export function outboxFixture() {
+export function outboxFixture(databaseOptions: DatabaseSyncOptions = {}) {
   const world = new FlowFixture();
-  const sqlite = new DatabaseSync(":memory:");
+  const sqlite = new DatabaseSync(":memory:", databaseOptions);
   sqlite.exec(outboxMigration("sqlite"));
   onTestFinished(() => sqlite.close());
   // Hooks run in reverse order, so the relays close before their database.

@@ -22,6 +22,18 @@ it("enqueues the rows of each queue in order, with their options, until it is cl
   expect(await relay.stats()).toMatchObject({ pending: 1, failed: 0, relayed: 4 });
 });
 
+it.each([{ returnArrays: true }, { readBigInts: true }])("works on a database with %j", async (options) => {
+  const { world, sqlite, add, start, waiting } = outboxFixture(options);
+  sqlite.exec("PRAGMA busy_timeout = 1234");
+  add("a", [1, 2, 3]);
+  sqlite.exec("UPDATE echomq_outbox SET options = 'damaged' WHERE id = 2");
+  const { relay, errors, failed } = start();
+  await world.settle();
+  expect([await waiting("a"), errors, failed.length]).toEqual([[1, 3], [], 1]);
+  expect(await relay.stats()).toMatchObject({ pending: 0, failed: 1, relayed: 2 });
+  expect(Object.values(sqlite.prepare("PRAGMA busy_timeout").get() ?? {}).map(Number)).toEqual([1234]);
+});
+
 it("waits for a transaction on its own connection, and reports one that stays open", async () => {
   const { world, sqlite, add, start, waiting } = outboxFixture();
   sqlite.exec("BEGIN");
