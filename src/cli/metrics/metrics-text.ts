@@ -5,6 +5,7 @@
  */
 
 import type { LaneStatus } from "../../features/lane/lane-status.ts";
+import { labelText } from "../../runtime/telemetry/label-text.ts";
 import { QUEUE_METRICS, type Sample, scrapedMetrics } from "../../runtime/telemetry/queue-metrics.ts";
 import type { QueueReading } from "./queue-reading.ts";
 
@@ -41,6 +42,6 @@ export function metricsText(readings: ReadonlyMap<string, QueueReading | undefin
 function labelsText(labels: Readonly<Record<string, string>>): string {
   const escaped = (text: string) => text.replaceAll(/["\\]/g, "\\$&").replaceAll("\n", "\\n");
   return Object.entries(labels)
-    .map(([name, value]) => `${name}="${escaped(value)}"`)
+    .map(([name, value]) => `${name}="${escaped(labelText(value))}"`)
     .join(",");
 }

@@ -58,6 +58,15 @@ describe("/metrics", () => {
   });
 });
 
+it("escapes control characters, and keeps a lane apart from one that is named like its escape", async () => {
+  const { samples, add } = await setup();
+  await Promise.all([add(2, { lane: "é\u001b\r\u202e" }), add(1, { lane: "é\\u001b\r\u202e" })]);
+  expect((await samples()).filter((line) => line.includes("lane_pending"))).toEqual([
+    'echomq_lane_pending_jobs{queue="mail",lane="é\\\\u001b\\\\u000d\\\\u202e"} 2',
+    'echomq_lane_pending_jobs{queue="mail",lane="é\\\\u005cu001b\\\\u000d\\\\u202e"} 1',
+  ]);
+});
+
 it("reports an outage instead of an empty queue", async () => {
   const { engine, get, samples } = await setup();
   await samples();

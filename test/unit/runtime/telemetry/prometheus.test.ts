@@ -31,6 +31,17 @@ function samples(text: string, metric: string, queue: string): Record<string, nu
   return found;
 }
 
+it("escapes the control characters of a queue's name in every metric", async () => {
+  const queue = new Queue("red\u001b", { connection: "memory:escaped" });
+  const metrics = prometheusMetrics({ queues: [queue] });
+  onTestFinished(() => queue.close().then(() => metrics.stop()));
+  await queue.add("a", {});
+  const text = await metrics.text();
+  expect(text).not.toContain("\u001b");
+  const totals = ["echomq_process_jobs_added_total", "echomq_queue_up"];
+  expect(totals.map((name) => Object.values(samples(text, name, "red\\\\u001b")))).toEqual([[1], [1]]);
+});
+
 it("counts this process's jobs by queue and outcome", async () => {
   const { connection, queue, metrics } = setup("counted");
   const job = await queue.add("a", "good");
