@@ -226,22 +226,59 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       same((await admit(t, named("replace", [], "p6")))[1], [2, first, "active"], "while it is active");
       same(await t.field(first, "payload"), "p5", "its payload");
       await t.jobs.giveBack(t.queue, first, attempts);
-      same((await admit(t, named("replace", [], "p7")))[1], [3, first, "pending"], "after it was requeued");
+      await t.command("HSET", t.row(first), "watch", "0");
+      same((await admit(t, named("replace", [], "p7")))[1], [3, first, "pending"], "requeued, and watched");
       same(await t.field(first, "deferred"), "1", "the counters of its first claim");
     },
   },
   {
     name: "dedup_replace_lapsed",
-    contract: "The owner of an expired lease cannot acknowledge a job whose data has been replaced.",
+    contract:
+      "A job that has started is replaced by a new one, which the owner of its expired lease cannot acknowledge.",
     async run(t) {
       const first = await admitted(t, named("replace"));
       const { attempts } = await t.claimed(1);
       await t.advance(2);
       same(await t.jobs.reap(t.queue), 1, "REAP");
-      same((await admit(t, named("replace", [], "p2")))[1], [3, first, "pending"], "the replacement");
-      same(await t.jobs.complete(t.queue, first, attempts), "state", "COMPLETE by the previous owner");
+      const [second, verdict] = await admit(t, named("replace", [], "p2"));
+      same(verdict, [4, first, "pending"], "the replacement");
+      same(await t.jobs.complete(t.queue, first, attempts), "gone", "COMPLETE by the previous owner");
       const next = await t.claimed();
-      same([next.id, next.attempts], [first, 2], "the next claim");
+      same([next.id, next.attempts], [second, 1], "the next claim");
+    },
+  },
+  {
+    name: "dedup_asked_wait",
+    contract: "New data does not end a wait that a provider has asked for, but it ends any other delay.",
+    async run(t) {
+      for (const op of ["d", "A"] as const) {
+        await admitted(t, named("latest"));
+        const { id, attempts: token } = await t.claimed();
+        const settlements = [{ op, id, token, ms: LONG_MS }];
+        await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 0, settlements });
+        const due = await t.score("schedule", id);
+        const [second] = await admit(t, named("latest"));
+        if (op === "d") await end(t, second, "complete");
+        else {
+          same((await admit(t, named("latest")))[1], [3, second, "scheduled"], "a further replacement");
+          same(await t.score("schedule", second), due, "the new job's due time");
+        }
+      }
+    },
+  },
+  {
+    name: "dedup_superseded",
+    contract: "A bulk retry, or one with the term newest, leaves a job dead once its deduplication ID has newer data.",
+    async run(t) {
+      const first = await admitted(t, named("latest"));
+      await end(t, first, "die");
+      same(await t.command("GET", t.key("de:%nw:x")), first, "the pointer");
+      const second = await admitted(t, named("latest"));
+      same([await t.field(first, "newer"), await t.command("EXISTS", t.key("de:%nw:x"))], [second, 0], "the mark");
+      const retry = (...values: string[]) => t.act("FEDIT", ["retry", String(values.length + 1), ...values, first]);
+      const latest = String(Number.MAX_SAFE_INTEGER);
+      same([await retry("bulk"), await retry("leaf", "newest", latest, "")], [[[0]], [[0]]], "those retries");
+      same(await retry("leaf", "if", latest, ""), [[1]], "another retry");
     },
   },
   {

@@ -253,6 +253,7 @@ export const TURN_LETTER_MISMATCH = "m";
 export const TURN_LETTER_KILL = "k";
 export const TURN_LETTER_DELAY = "d";
 export const TURN_LETTER_DELAY_UNTIL = "a";
+export const TURN_LETTER_DELAY_ASKED = "A";
 export const TURN_LETTER_REQUEUE = "b";
 export const TURN_LETTER_MOVE_TO_LANE = "L";
 export const TURN_LETTER_LIMIT_QUEUE = "l";
@@ -273,7 +274,7 @@ export const TURN_LETTER_RESTORE_TTL = "x";
 export const TURN_LETTER_LIMIT_LANE = "g";
 export const TURN_LETTER_LANE_BATCH = "o";
 export const TURN_LETTER_STEP_JOURNAL = "j";
-export const TURN_LETTERS = "crfmkdabLluwvtnseiypqhUxgoj";
+export const TURN_LETTERS = "crfmkdaAbLluwvtnseiypqhUxgoj";
 
 export const UPDATE_OK = 1;
 export const UPDATE_GONE = -1;

@@ -36,6 +36,8 @@ export function startPlainCall(): PlainCall {
     "tags",
     "dedup",
     "alias",
+    "pointer",
+    "not_before",
     "latest",
     "expires",
     "claim_expires",

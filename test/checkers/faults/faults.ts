@@ -7,6 +7,7 @@ type Edit = readonly [path: string, from: string, to: string];
 
 const SETTLEMENT = "features/worker/settlement/decide-settlement.ts";
 const DEDUPLICATION = "transition/logic/enqueue/dedup-rows.ts";
+const NEWER_DATA = "transition/logic/enqueue/newer-data.ts";
 const LINES = "transition/store/limits/lines.ts";
 const DECIDE_RETRY = "features/recovery/decide-retry.ts";
 const RETRY_CHANGES = "features/steps/repair/retry-changes.ts";
@@ -57,6 +58,12 @@ export const FAULTS = {
   "an add replaces the data of a started workflow": [
     [DEDUPLICATION, 'if (slot.fields[ROW.suspended] === "1") return true;', "return false;"],
   ],
+  "an add misses the dead job of its ID": [[NEWER_DATA, "supersedePointed(s, base, update.name, update.taker);", ";"]],
+  "a retried holder follows its newer data": [
+    ["transition/logic/revive/retry-finished.ts", "!(heldLane && isHeldInLane(", "!(false && isHeldInLane("],
+  ],
+  "new data keeps a started job's ID": [[NEWER_DATA, "return !hasChildList(s, row);", "return false;"]],
+  "new data ends a provider's wait": [[NEWER_DATA, "return until > s.now() ? until : 0;", "return 0;"]],
   "an add is dropped while its job runs": [
     [DEDUPLICATION, '"latest" ? FOLLOW : SUPPRESS', '"latest" ? SUPPRESS : SUPPRESS'],
   ],

@@ -66,6 +66,7 @@ const ROW_FIELDS: ReadonlySet<string> = new Set([
   "group",
   "dedup",
   "alias",
+  "pointer",
   "next",
   "follows",
   "replaces",
@@ -130,7 +131,7 @@ class Watch {
       // A line's keys end with the line, or with the line and a lane.
       const [, line = "", lane = ""] = /^limited:(?:started|lanes|jobs):([^:]*:[^:]*)(?::(.*))?$/s.exec(suffix) ?? [];
       if (type === "limited:<part>" && this.#names.has(line)) return lane === "" || this.#names.has(lane);
-      return name !== undefined && (this.#names.has(name) || this.#names.has(name.replace(/^%(?:of|re):/, "")));
+      return name !== undefined && (this.#names.has(name) || this.#names.has(name.replace(/^%(?:of|re|nw):/, "")));
     });
     return isAllowed ? undefined : `${this.#command} touched ${key}, of which it was not given the name`;
   }

@@ -173,6 +173,20 @@ Worker("models", write).run()`);
 describe.concurrent("Snooze and RateLimitError", () => {
   const IMPORTS = "from echomq import RateLimitError, Snooze\n";
 
+  it.for([
+    ['"600"', "scheduled"],
+    ["600", "pending"],
+  ])("after Snooze(%s), new data is %s", async ([wait, state], context) => {
+    const { queue, start } = await openFixture(python, context);
+    const options = { deduplication: { id: "contact-7", replace: true } };
+    const first = await queue.add("push", 1, options);
+    start(`${IMPORTS}def push(job):\n    raise Snooze(${wait})\nWorker("models", push).run()`);
+    await until(async () => (await first.getState()) === "scheduled");
+    await queue.pause();
+    const second = await queue.add("push", 2, options);
+    expect([await first.getState(), await second.getState()]).toEqual(["absent", state]);
+  });
+
   it("read the waits that Python programs have at hand, and refuse what they would misread", async (context) => {
     const { start } = await openFixture(python, context);
     const forms = {

@@ -7,7 +7,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
-import { CONDITION_WORD } from "../../../protocol/shared-values.ts";
+import { CONDITION_WORD, NEWEST_WORD } from "../../../protocol/shared-values.ts";
 import { listOf } from "../../command/command-reply.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { readServerNow } from "../../command/server-clock.ts";
@@ -17,11 +17,14 @@ export interface RetryTerms {
   readonly endedBy: number;
   /** The step to run again. It is marked together with the retry, so an interruption leaves no mark behind. */
   readonly fromStep?: string | undefined;
+  /** A job that newer data has superseded is left alone. A bulk retry always does that. */
+  readonly onlyNewest?: boolean;
 }
 
 /** Encodes terms as the values before the IDs of a `retry` or `plain` step. */
 export function termValues(terms: RetryTerms | undefined): Bytes[] {
-  return terms === undefined ? [] : [CONDITION_WORD, String(terms.endedBy), bytesOf(terms.fromStep ?? "")];
+  if (terms === undefined) return [];
+  return [terms.onlyNewest ? NEWEST_WORD : CONDITION_WORD, String(terms.endedBy), bytesOf(terms.fromStep ?? "")];
 }
 
 /** The time by which the jobs that are dead now have died. It includes this millisecond only if one has died in it. */

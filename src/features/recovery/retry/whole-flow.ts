@@ -12,6 +12,7 @@ import { decideRetry, type RetryDecision } from "../decide-retry.ts";
 import { type Relative, withAncestors } from "./flow-ancestors.ts";
 import type { FlowRetry } from "./flow-retry.ts";
 import { OperatorRetry } from "./operator-retry.ts";
+import { assertNoLoss } from "./retry-losses.ts";
 import { RetryPlan } from "./retry-plan.ts";
 import { refusalError } from "./single-retry.ts";
 
@@ -36,7 +37,11 @@ export async function retryWholeFlow(
     const decision = await decide(engine, { job: retry, marks: retry.marks, isGivenUp: false });
     if (decision.action === "refuse") throw refusalError(retry.id, decision);
   });
-  return await Consequences.logged(logger, (noted) => new OperatorRetry(engine, noted, choices).apply(plan));
+  return await Consequences.logged(logger, async (noted) => {
+    const retry = new OperatorRetry(engine, noted, choices);
+    assertNoLoss(await retry.readSuperseded(roots));
+    return await retry.apply(plan);
+  });
 }
 
 /**

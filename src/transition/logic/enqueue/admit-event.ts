@@ -10,10 +10,10 @@ import {
   ADMIT_LETTER_DEDUP,
   ADMIT_REPLACED_WAITING,
 } from "../../spec-names.generated.ts";
-import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../../store/events/events.ts";
+import { emitEvent, emitRemoved, eventField, LIVE_ONLY, publishEvent } from "../../store/events/events.ts";
 import { orEmpty, readField } from "../../store/jobs/job.ts";
 import { jobKey } from "../../store/keys.ts";
-import { type Admission, type Named, offsetOf, stateOf } from "./admission.ts";
+import { type Admission, isWaiting, type Named, offsetOf, stateOf } from "./admission.ts";
 import { type Run, valueOf } from "./run.ts";
 
 /**
@@ -94,8 +94,13 @@ export function emitAddEvents(s: Server, admission: Admission, args: Bytes[]): v
       } else emitAdded(s, base, run, args, at, args[at], state);
     }
   }
-  const named = admission.named;
-  if (named === false) return;
+  if (admission.named !== false) emitNamedEvents(s, admission, admission.named, args);
+}
+
+/** @cold */
+function emitNamedEvents(s: Server, admission: Admission, named: Named, args: Bytes[]): void {
+  const base = admission.base;
+  for (const old of named.deleted) if (isWaiting(old.state)) emitRemoved(s, base, old.id, old.dedup, old.state);
   for (const entry of named.entries) {
     if (entry.stored.length === 0) emitAdded(s, base, entry.run, args, entry.at, entry.id, entry.state);
   }

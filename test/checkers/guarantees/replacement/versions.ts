@@ -96,7 +96,8 @@ async function run(program: Program, stage: Stage, check: Check): Promise<void> 
     else {
       const candidates = await (does === "cancel" ? unfinished() : jobsIn(does === "retry" ? "dead" : "scheduled"));
       const id = candidates[pick % candidates.length];
-      if (id !== undefined) await queue[does](id).catch(onlyIfUndosForbidIt);
+      if (id === undefined) continue;
+      await (does === "retry" ? queue.retry(id, { force: true }) : queue[does](id)).catch(onlyIfUndosForbidIt);
     }
   }
   const isDropped = ["deduplicated", "duplicate"].includes(await add("never"));

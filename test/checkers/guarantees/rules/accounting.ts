@@ -3,6 +3,7 @@
 import { type Call, type Facts, mayHaveCompleted, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
 import { isAboutDamagedJob, isNotRead, isRefusedWhileFull, isRefusedWhileUnreadable } from "../folder/folder-facts.ts";
 import { type JobSpec, jobsOf, type Options } from "../program.ts";
+import { mayReplace } from "./exclusivity.ts";
 import { tagsOf } from "./tags.ts";
 
 /** Errors after which a call may have taken effect. */
@@ -68,6 +69,8 @@ function protectsWorkflow({ program, history, calls }: Facts, reason: unknown): 
     return (
       calls.some(({ method }) => method.startsWith("cancel")) || history.events.some(({ type }) => type === "clean-up")
     );
+  // `newest-data/` checks that only old data is refused.
+  if (reason === "superseded") return /"(?:debounce|replace|keepLastIfActive)":/.test(JSON.stringify(program.steps));
   // A failure hook that has not run is owed too, and only a workflow with a hook has an undo.
   if (reason === "undo_owed") return JSON.stringify(program.steps).includes('"hasHook":true');
   return history.events.some((event) => {
@@ -153,6 +156,8 @@ export function* noJobIsLost(facts: Facts): Iterable<string> {
   const known = new Set([...facts.final, ...facts.runs.filter(mayHaveCompleted)].map(({ id }) => id));
   for (const { job, id, outcome, call } of facts.adds) {
     if (outcome !== "added" || known.has(id) || mayBeDeleted(facts, job, id, call)) continue;
+    // A job that a worker has claimed gives way to a new one. `newest-data/` checks that its data then arrives.
+    if ([...facts.jobs.values()].some((other) => other !== job && mayReplace(other, job))) continue;
     const mayHaveDied = !reportsEveryDeath(facts) || reasonsReported(facts, id).length > 0;
     if (mayHaveDied && mayBeForgotten(facts, job)) continue;
     // A callback that does not apply completes without running.

@@ -218,7 +218,7 @@ export function* drainOverlooksNoJob(facts: Facts): Iterable<string> {
   }
 }
 
-function mayReplace(other: JobSpec, job: JobSpec): boolean {
+export function mayReplace(other: JobSpec, job: JobSpec): boolean {
   const { debounce, deduplication = {} } = (other.opts ?? {}) as Record<string, Options | undefined>;
   const replaces = debounce !== undefined || deduplication["replace"] === true;
   return replaces && sharedKeyOf(other) === sharedKeyOf(job);

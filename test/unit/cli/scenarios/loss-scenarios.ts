@@ -65,6 +65,23 @@ export const LOSSES: Scenario[] = [
     },
   },
   {
+    name: "old data runs after newer data only with --force",
+    covers: ["use --force to run the old data", "A retry needs force"],
+    async run({ ledger, down, work, start, add, cli, follow }) {
+      down.add("old");
+      start({ old: work("old"), new: work("new") });
+      const options = { deduplication: { id: "sku-7", replace: true } };
+      const id = await add("old", options);
+      await add("new", options);
+      down.clear();
+      await follow(await cli("retry", "--all", "--yes"), "explain");
+      await cli("retry", id);
+      expect(ledger).toEqual(["new"]);
+      await cli("retry", id, "--force");
+      expect(ledger).toEqual(["new", "old"]);
+    },
+  },
+  {
     name: "a failed rerun is removed with --force, without a refund",
     covers: ["is the failed rerun"],
     async run({ queue, ledger, down, start, add, advance, cli }) {

@@ -112,6 +112,24 @@ it("every retry of a cancelled job is previewed as overriding that", async () =>
     );
 });
 
+it("every retry of a superseded job is previewed as that, and needs force", async () => {
+  const { get, post, queue, started } = setup();
+  const options = { deduplication: { id: "sku-7", replace: true } };
+  const { id } = await started(options);
+  await started({ ...options, delay: "1h" });
+  for (const input of [{}, { isFlow: true }])
+    expect(await get("retryPreview", { id, ...input })).toMatchObject([{ kind: "superseded" }]);
+  const all = { state: "dead", change: "retry" };
+  expect(await get("bulkPreview", all)).toMatchObject({ skips: ["superseded"] });
+  expect(await post("bulk", { ...all, limit: 10 })).toMatchObject({ count: 0, skipped: { superseded: 1 } });
+  const refusal = { code: "state", message: expect.stringContaining("Newer data") };
+  expect(await post("changeJob", { id, change: "retry" })).toMatchObject(refusal);
+  expect(await post("editJob", { id, payload: "7", retry: true })).toMatchObject(refusal);
+  expect(await queue.getJob(id)).toMatchObject({ data: {}, state: "dead" });
+  await post("changeJob", { id, change: "retry", force: true });
+  expect(await queue.getState(id)).toBe("scheduled");
+});
+
 it("an edit whose retry fails says that the payload was saved, also in the log", async () => {
   const { get, post, queue, started, world } = setup();
   const { id } = await started();

@@ -190,7 +190,10 @@ it.each(
   ways({
     "another failure": (q) => q.claim().then(() => q.fail(A, 5)),
     "the job's death": (q) => q.claim().then(() => q.kill(A)),
-    "a replacement": (q) => q.add(B, { dedup: "d", mode: "replace" }),
+    "the replacement of a watched job": async (q) => {
+      await q.command("HSET", `job:${A}`, "watch", 0);
+      await q.add(B, { dedup: "d", mode: "replace" });
+    },
     "the start of a clean-up": async (q) => {
       await q.claim();
       await q.act("SSAVE", { id: A, token: 2, write: 1, rest: ["clean_up", "declared"] });

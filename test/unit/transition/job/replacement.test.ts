@@ -44,9 +44,10 @@ it("a replacement's TTL counts from its due time, and its deadline from its add"
   expect(await q.command("ZRANGE", "gindex:tags", 0, -1)).toEqual([`t\0${A}`]);
 });
 
-it("a replaced job gets all its attempts, and a late worker cannot complete it", async () => {
+it("a job that is replaced in place gets all its attempts, and a late worker cannot complete it", async () => {
   const q = new JobScene();
   await q.start(A, replace);
+  await q.command("HSET", `job:${A}`, "watch", 0);
   await q.crash();
   await q.add(B, replace);
   await expect(q.complete(A)).rejects.toThrow("not active");

@@ -39,7 +39,7 @@ export type AdmitVerdict =
       readonly state: Bytes;
     }
   | {
-      /** The row was enqueued in place of a finished or cancelled job. */
+      /** The row was enqueued in place of a finished or cancelled job, or of a waiting one that had started. */
       readonly outcome: "replaced_finished";
       /** That job's ID. */
       readonly id: Bytes;

@@ -14,6 +14,7 @@ import { widthOf } from "../../../../transition/logic/turn/settlement-syntax.ts"
 import { TURN_ARG, TURN_RUN } from "../../../../transition/positions.generated.ts";
 import {
   TURN_LETTER_DELAY,
+  TURN_LETTER_DELAY_ASKED,
   TURN_LETTER_DELAY_UNTIL,
   TURN_LETTER_FAIL,
   TURN_LETTER_KILL,
@@ -41,6 +42,7 @@ const FAILING_RUNS: ReadonlySet<Bytes> = new Set([
   TURN_LETTER_MISMATCH,
   TURN_LETTER_KILL,
   TURN_LETTER_DELAY,
+  TURN_LETTER_DELAY_ASKED,
   TURN_LETTER_DELAY_UNTIL,
 ]);
 
