@@ -6,6 +6,7 @@
 import type { Logger, Ports } from "../../core/engine/ports.ts";
 import { ownLogger } from "../../core/support/guarded-logger.ts";
 import { loggedFields } from "../../core/support/log-message.ts";
+import type { ExactTime } from "../../core/support/time-values.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 
 /** Maximum recorded log lines. The oldest are dropped first. */
@@ -61,8 +62,8 @@ export interface TestPorts extends Ports {
 export interface TestPortsOptions {
   /** The integer random seed; 1 by default. */
   readonly seed?: number;
-  /** The clock's start time, in Unix ms. */
-  readonly now?: number;
+  /** The clock's start time, or its Unix ms. */
+  readonly now?: number | ExactTime;
   /** A clock to share between simulated processes. Overrides `now`. */
   readonly clock?: VirtualClock;
   /** The default worker heartbeat interval in ms; the production value if omitted. See {@link Ports.beatMs}. */

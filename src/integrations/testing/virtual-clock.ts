@@ -6,6 +6,7 @@
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import { type DurationInput, durationMs } from "../../core/support/duration.ts";
+import { type ExactTime, exactMs } from "../../core/support/time-values.ts";
 import { hostTurn } from "./host-clock.ts";
 
 /** The default start time: 2024-07-01T00:00:00Z in Unix ms. */
@@ -21,8 +22,8 @@ const TURNS_MAX = 100_000;
 const POLL_LEAD_MS = 180_000;
 
 export interface VirtualClockOptions {
-  /** The start time in Unix ms; {@link VIRTUAL_EPOCH_MS} by default. */
-  readonly now?: number;
+  /** The start time, or its Unix ms; {@link VIRTUAL_EPOCH_MS} by default. */
+  readonly now?: number | ExactTime;
   /** Returns until when, in Unix ms, nothing can happen that polling would find. The clock skips polls until then. */
   readonly quietUntil?: () => Promise<number> | undefined;
 }
@@ -53,7 +54,7 @@ export class VirtualClock implements Clock {
   #onceStill: (() => void)[] = [];
 
   constructor(options: VirtualClockOptions = {}) {
-    this.#offsetMs = finite(options.now ?? VIRTUAL_EPOCH_MS, "now");
+    this.#offsetMs = timestampOf(options.now ?? VIRTUAL_EPOCH_MS, "now");
     this.#quietUntil = options.quietUntil;
   }
 
@@ -115,10 +116,9 @@ export class VirtualClock implements Clock {
     });
   }
 
-  /** Advances to a timestamp in Unix ms. Throws if it is in the past. */
-  async advanceTo(at: number): Promise<void> {
-    finite(at, "the timestamp");
-    await this.advance(at - this.now());
+  /** Advances to a time, or a timestamp in Unix ms. Throws if it is in the past. */
+  async advanceTo(at: number | ExactTime): Promise<void> {
+    await this.advance(timestampOf(at, "the timestamp") - this.now());
   }
 
   /** Advances toward a timestamp in Unix ms, stopping early if `isEnough` returns true after a timer's effects. */
@@ -232,6 +232,11 @@ function finite(value: unknown, name: string): number {
   if (typeof value === "number" && Number.isFinite(value)) return value;
   const shown = typeof value === "number" || typeof value === "string" ? value : typeof value;
   throw new RangeError(`${name} must be a number of milliseconds, not ${shown}`);
+}
+
+/** Returns the Unix ms of a time. @throws RangeError */
+export function timestampOf(time: number | ExactTime, name: string): number {
+  return finite(exactMs(time) ?? time, name);
 }
 
 function isBefore(a: Entry, b: Entry): boolean {

@@ -1,6 +1,7 @@
 /** What a test world is built from. `checkFaults` prepares the parts itself, to take control of time. */
 
 import { assertWhole } from "../../core/support/option-check.ts";
+import type { ExactTime } from "../../core/support/time-values.ts";
 import type { GatheringPorts } from "../../features/worker/batch/batch-gatherer.ts";
 import type { RelayPorts } from "../outbox/relay-watch.ts";
 import { QuietTime } from "./quiet-time.ts";
@@ -31,7 +32,7 @@ export const PREPARED_PARTS: WeakMap<object, WorldParts> = new WeakMap();
 
 /** Creates a world's engine, on a virtual clock that skips idle time. */
 export function createWorldEngine(
-  { seed = 1, now }: { readonly seed?: number; readonly now?: number },
+  { seed = 1, now }: { readonly seed?: number; readonly now?: number | ExactTime },
   {
     extraPorts,
     ...hooks

@@ -10,6 +10,7 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
 import { postgresStore } from "../../../src/integrations/outbox/postgres-store.ts";
+import { createTestWorld } from "../../../src/integrations/testing/index.ts";
 import { startPostgres } from "../../../tools/server/start-postgres.ts";
 import { readText, root } from "../../project/tidy/repository.ts";
 import { startServer } from "../../support/server/start-server.ts";
@@ -73,6 +74,24 @@ describe.each([
     url: `sqlite:${sqlite.name}`,
   },
 ])("on $name", ({ database, tx, run, stuck, url }) => {
+  it("commits a bulk in order, and a test world runs it", async () => {
+    await using world = createTestWorld();
+    const runs = [];
+    world.worker("world", ({ data }) => void runs.push(data));
+    await using _relay = new OutboxRelay({ database, connection: world.connection, listen: false });
+    const numbers = Array.from({ length: 300 }, (_, number) => number);
+    for (const end of ["ROLLBACK", "COMMIT"]) {
+      await run("BEGIN");
+      await new Outbox("world").addBulk(
+        tx,
+        numbers.values().map((data) => ({ name: "a", data })),
+      );
+      await run(end);
+      await world.advance("3d");
+    }
+    expect(runs).toEqual(numbers);
+  });
+
   it("keeps the rows of a full lane in order, and lets other lanes pass", async () => {
     const { outbox, queue } = setUp();
     const lane = "caf\u00e9 'full'";

@@ -91,6 +91,16 @@ describe("the test examples", () => {
     expect(out).toMatch(/^# fail 0$/m);
   });
 
+  it("the TypeScript one runs without a build, and type-checks without a cast", { timeout: 180_000 }, () => {
+    const reminders = join(folder, "reminders");
+    expect(run(["--test", "--test-reporter=tap", join(reminders, "reminders.test.ts")])).toMatch(/^# pass 3$/m);
+    expect(run([join(folder, "../node_modules/typescript/bin/tsc"), "--project", reminders])).toBe("");
+    for (const file of ["reminders.ts", "reminders.test.ts"])
+      expect(readFileSync(join(reminders, file), "utf8").replaceAll(/\/\/.*|\/\*\*.*/g, "")).not.toMatch(
+        /\b(?:as|any)\b|@ts-/,
+      );
+  });
+
   it("pass with Vitest", { timeout: 180_000 }, () => {
     // Vitest's default of five seconds would test the machine's load.
     expect(run([vitest, "run", "--root", testing, "--testTimeout=60000"])).toMatch(/Tests\s+3 passed \(3\)/);

@@ -177,3 +177,11 @@ describe("later", () => {
     expect(fired).toEqual(["promise@0", "later@0", "still later@0"]);
   });
 });
+
+it("starts at and advances to a Date or a Temporal value", async () => {
+  const clock = new VirtualClock({ now: new Date(1000) });
+  expect(clock.now()).toBe(1000);
+  await clock.advanceTo(Temporal.Instant.fromEpochMilliseconds(5000));
+  expect(clock.now()).toBe(5000);
+  await expect(clock.advanceTo(new Date(Number.NaN))).rejects.toThrow(RangeError);
+});
