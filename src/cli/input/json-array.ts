@@ -59,12 +59,11 @@ class ItemSplitter {
 
   #passOutside(char: string): void {
     if (" \t\r\n".includes(char)) return;
+    const stray = char === "`" ? "a Markdown code fence" : "/#".includes(char) && "a comment";
+    if (stray !== false) throw badRecord(`the input has ${stray} ${this.#place} the array. Remove it`);
     if (this.#place === "after") throw badRecord("the input continues after the array. For JSON Lines, omit --format");
-    if (char === "{") {
-      throw badRecord(
-        "the input is an object, not an array. Select its list with jq .NAME, or omit --format for JSON Lines",
-      );
-    }
+    const advice = "Select its list with jq .NAME, or omit --format for JSON Lines";
+    if (char === "{") throw badRecord(`the input is an object, not an array. ${advice}`);
     if (char !== "[") throw badRecord("the input is not a JSON array: it must start with [");
     this.#place = "array";
   }

@@ -60,11 +60,12 @@ export function isClosingTotal(row: CsvRow, hasNamesAbove: boolean): boolean {
   return isUnnamed || (isLabelled && hasAmount(row));
 }
 
-/** Whether the first row has no number, date or address, and has a word or only a dash above a number. */
+/** Whether the first row has no number, date or address, and has a word or only a dash above one. */
 export function holdsUnits({ cells }: CsvRow, next: CsvRow): boolean {
-  if (cells.length === 1 || cells.some((cell) => isNumber(cell) || isDataValue(cell))) return false;
+  const isValue = (cell = "") => isNumber(cell) || isDataValue(cell);
+  if (cells.length === 1 || cells.some(isValue)) return false;
   // A postcode such as "SW1A" has a digit. So has "m2", but a row of units has no name.
   const isUnit = (cell: string) => !matches(MISSING, cell) && (cells[0] === "" || !/\d/.test(cell));
   const isBare = cells.every((cell) => matches(MISSING, cell));
-  return cells.some((cell, at) => isNumber(next.cells[at]) && (isBare || isUnit(cell)));
+  return cells.some((cell, at) => isValue(next.cells[at]) && (isBare || isUnit(cell)));
 }

@@ -121,9 +121,8 @@ describe("a CSV file", () => {
   });
 
   it.each([
-    ["<html>\n<head>\n<body>\n", "--columns", "tag"],
     ["<html><h1>Forbidden</h1></html>\n", "--columns", "to"],
-    ["<html>\n<head>\n<body>\n", "--header-line", "2"],
+    ["<html>\n<title>Log in</title>\n<p>Hello</p>, you\n", "--header-line", "2"],
   ])("is refused as a web page for %j with %s", async (content, ...flags) => {
     expect(await add("list.csv", content, ...flags)).toMatchObject({
       data: [],
@@ -146,6 +145,9 @@ describe("a CSV file", () => {
     ["<text>\n<b>Hi</b>\n", 1],
     ["<table>,<text>\norders,<b>Hi</b>\n", 1],
     ["<table>\n<b>Hi</b>\n", 1, "--header-line", "1"],
+    ["<html>\n<head>\n<body>\n", 3, "--columns", "tag"],
+    ["<html>,<body>\nx,y\n", 1, "--header-line", "1"],
+    ["<html><b>Hi</b></html>,ada@example.com\n", 1, "--columns", "body,to"],
     ['"<html>"\n</html>\n', 2, "--columns", "tag"],
     ["note\nyes\nno, thanks\nmaybe\n", 3],
     ["key,text\ntotal,Gesamt\n", 1],
@@ -215,6 +217,12 @@ describe("a CSV file", () => {
     ["row 3 has a quote that is never closed", 'a,b\n1,2\n1,"2\n'],
     ["row 2 has a stray quote", 'a,b\n1,"2\n3,"4"\n'],
     ["two columns named", "a,a\n1,2\n"],
+    ["row 2 has a value in column 3, which has no name", "name,email,\nAda,ada@example.com,x\n"],
+    ["a header that lacks a name", "name,\nAda,5\nBob,6\n"],
+    ["--header-line 2 if the header has two rows", "Contact,Contact,Order\nname,email,total\nAda,a@b.example,5\n"],
+    ["--header-line 2 if the header has two rows", "id,Contact,\n,name,email\n1,Ada,a@b.example\n"],
+    ["a second header", "Contact,,Place\nname,email,city\nAda,a@b.example,Rome\nBob,b@b.example,Oslo\n"],
+    ["web page or XML", "<html>\n<head>\n<body>\n"],
     ["--columns", "ada@example.com,Ada\nbob@example.com,Bob\n"],
     ["--header-line", "Customers\na,b\n1,2\n3,4\n"],
     ["--header-line 3", "Customers\nMarch\na;b\n1;2\n3;4\n"],
@@ -338,6 +346,10 @@ describe("a JSON array", () => {
     ["item 2 has a number", "[1,12345678901234567891]"],
     ["does not end", '[{"a":1},{"a":'],
     ["continues after the array", "[1]\n[2]"],
+    ["a comment before the array", "// Exported today\n[1]"],
+    ["a comment after the array", "[1]\n# The end"],
+    ["a Markdown code fence before the array", "```json\n[1]\n```"],
+    ["must start with [", "name\nAda\n"],
     ["an object, not an array", '{"jobs":[1]}'],
     ["is empty", "[ ]"],
   ])("adds nothing and reports %j", async (cause, content) => {
