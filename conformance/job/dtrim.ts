@@ -36,4 +36,22 @@ export const dtrimScenarios: readonly ScenarioDraft[] = [
       await t.command("DEL", t.key("dead"), ...rows);
     },
   },
+  {
+    name: "dtrim_with_limits",
+    contract: "With `count` and `age_ms`, it deletes the dead jobs beyond both, except those that are kept.",
+    async run(t) {
+      const ids = t.ids(4);
+      for (const id of ids) {
+        await t.act("ADMIT", ["", "1", id, "p"]);
+        await t.claimed();
+        const ms = id === ids[0] ? "60000" : "0";
+        await t.act("TURN", ["w", "600000", "0", "t", "1", "0", "0", "9", ms, "0", "k", "1", id, "1", "no"]);
+        await t.advance(2);
+      }
+      same(await t.act("DTRIM", ["trim", "1", "60000"]), [0, 0], "the reply for recent jobs");
+      same(await t.act("DTRIM", ["trim", "1"]), [3, 0], "the first reply");
+      same(await t.act("DTRIM", ["trim", "1"]), [0, 0], "the second reply");
+      same(await t.members("dead"), [ids[0], ids[3]], "the dead jobs that are left");
+    },
+  },
 ];

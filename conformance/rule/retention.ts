@@ -48,7 +48,7 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
           same((await t.jobs.turn(t.queue, { ...request, settlements, terms })).exceptions, new Map(), "exceptions");
         }
         const { finished_at, ...fields } = await t.fields(id);
-        const expected = { state: "completed", attempts: "1", payload: "p", group: "lane-a", result: "{}" };
+        const expected = { state: "completed", attempts: "1", payload: "p", group: "lane-a", result: "{}", kept: "k" };
         same(fields, expected, `the job hash after ${form}`);
         holds(Number(finished_at) >= before, "finished_at is earlier than the call");
         same(await t.score("completed", id), Number(finished_at), "the score");
@@ -85,6 +85,41 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       await settle(ids.slice(39), 3);
       same(await t.members("completed"), ids.slice(37), "retained at the end");
       same(await rows(t), ids.slice(37), "job hashes");
+    },
+  },
+  {
+    name: "keep_count_spares",
+    contract: "A count spares the jobs that are kept without a count, or by an age with a larger one.",
+    async run(t) {
+      const ids = await activeMany(t, 7);
+      const keeps = [ALL, 5, 1, 1, 1].map((count, at) => ({ count, ms: at === 1 || at === 2 ? 60_000 : 0 }));
+      for (const [at, keep] of keeps.entries()) {
+        await t.jobs.complete(t.queue, ids[at] ?? "", 1, "", keep);
+        await t.advance(2);
+      }
+      same(await t.members("completed"), [ids[0], ids[1], ids[4]], "retained after COMPLETE");
+      const terms = { completed: { count: 2, ms: 0 } };
+      await t.jobs.turn(t.queue, { ...request, settlements: completions(ids.slice(5)), terms });
+      same(await rows(t), [ids[0], ids[1], ids[5], ids[6]], "retained after TURN");
+    },
+  },
+  {
+    name: "keep_stored_age",
+    contract: "Sweeps apply the queue's current age to the jobs that `meta` keeps, whether it is raised or lowered.",
+    async run(t) {
+      const [own, ...stored] = (await activeMany(t, 4)) as [string, ...string[]];
+      const words = ["upkeep", "deadlines", "deaths", "tags", "marked"];
+      const sweepUnder = async (ms: number) => {
+        await t.command("HSET", t.key("meta"), "keep_ms", String(ms));
+        for (let sweeps = 0; sweeps < 5; sweeps++) await t.act("SWEEP", ["3", "2", "5", "0", "0", "0", ...words]);
+        return await rows(t);
+      };
+      await t.command("HSET", t.key("meta"), "keep_ms", "10");
+      await t.jobs.complete(t.queue, own, 1, "", { count: 9, ms: 0 });
+      await t.jobs.turn(t.queue, { ...request, settlements: completions(stored) });
+      await t.advance(30);
+      same(await sweepUnder(60_000), [own, ...stored], "retained under a raised age");
+      same(await sweepUnder(20), [own], "retained under a lowered age");
     },
   },
   {

@@ -189,7 +189,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
         return id;
       };
       const aged = await claimLate();
-      await t.jobs.sweep(t.queue, { keep: { count: ALL, ms: LONG_MS } });
+      await t.jobs.sweep(t.queue, { keep: { count: 1, ms: LONG_MS } });
       same([await t.members("expiry"), await t.exists(t.key("ttl"))], [[aged], false], "jobs with an expiry");
       const gone = await claimLate();
       await t.jobs.sweep(t.queue, { keep: { count: 0, ms: 0 } });

@@ -1415,7 +1415,10 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [{ name: "mode", kind: "word", words: ["spare", "trim", "report"] }],
-    optional: [],
+    optional: [
+      { name: "count", kind: "integer", min: 0, max: 9007199254740991 },
+      { name: "age_ms", kind: "integer", min: 0, max: 9007199254740991 },
+    ],
     uses: [
       "completed",
       "de:<dedup>",
@@ -2615,6 +2618,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "watch", kind: "word", words: ["deadlines"] },
       { name: "describe", kind: "word", words: ["deaths"] },
       { name: "index", kind: "word", words: ["tags"] },
+      { name: "ages", kind: "word", words: ["marked", "unmarked"] },
     ],
     uses: [
       "meta",
@@ -2659,6 +2663,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "limited",
       "listeners",
       "metrics:<which>:minutes",
+      "metrics:completed",
       "metrics:failed",
       "paused",
       "pending",
@@ -3511,6 +3516,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "active",
       "g:<group>:pending",
       "gactive",
+      "metrics:failed",
       "paused",
       "pending",
       "rest",

@@ -57,7 +57,7 @@ export const CYCLE_TAKE = { op: 0, token: 1 } as const;
 export const DELAY_KEY = { row: 0, active: 1, schedule: 2, base: 3 } as const;
 export const DELAY_ARG = { id: 0, token: 1, mode: 2, ms: 3 } as const;
 export const DTRIM_KEY = { base: 0, dead: 1 } as const;
-export const DTRIM_ARG = { mode: 0 } as const;
+export const DTRIM_ARG = { mode: 0, count: 1, ageMs: 2 } as const;
 export const EDIT_KEY = { base: 0, pending: 1 } as const;
 export const EDIT_ARG = { now: 0, rest: 1 } as const;
 export const EDIT_STEP = { op: 0, operand: 1 } as const;
@@ -172,6 +172,7 @@ export const SWEEP_ARG = {
   watch: 7,
   describe: 8,
   index: 9,
+  ages: 10,
 } as const;
 export const TAKE_KEY = { base: 0, pending: 1 } as const;
 export const TAKE_ARG = { worker: 0, leaseMs: 1, want: 2, concurrency: 3, names: 4 } as const;

@@ -15,12 +15,27 @@ const PATH = "src/transition/store/swept-keys.generated.ts";
 const inRepository = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
 /** Idle queues often have these keys, so `findTimers` (store/upkeep.ts) looks at them separately. */
-const TIMERS = ["schedule", "expiry", "repeat", "cron", "gindex:tags", "gindex:untagged"];
+const TIMERS = ["schedule", "expiry", "completed", "repeat", "cron", "gindex:tags", "gindex:untagged"];
 
 /** A pause only withholds the wake-up signal, which a queue without ready or due jobs does not get anyway. */
 const PAUSE_CHECK = "HEXISTS meta paused";
 
-const LONGEST_ARGUMENTS = ["3", "25", "100", "1000", "1000", "18000", "upkeep", "deadlines", "deaths", "tags"];
+/** The stored age concerns only retained jobs, beside which the shortcut reads it too. */
+const AGE_CHECK = "HMGET meta keep_n keep_ms";
+
+const LONGEST_ARGUMENTS = [
+  "3",
+  "25",
+  "100",
+  "1000",
+  "1000",
+  "18000",
+  "upkeep",
+  "deadlines",
+  "deaths",
+  "tags",
+  "unmarked",
+];
 
 /** Returns the names of the keys that a sweep of an empty queue reads. */
 async function sweptKeys() {
@@ -29,6 +44,7 @@ async function sweptKeys() {
   const names = new Set();
   const call = (command, ...args) => {
     if ([command, ...args].join(" ") === PAUSE_CHECK) return 0;
+    if ([command, ...args].join(" ") === AGE_CHECK) return [false, false];
     for (const name of command === "EXISTS" ? args : [args[0]]) names.add(name);
     if (/^Z(?:REV)?RANGE/.test(command)) return [];
     if (/(?:EXISTS|CARD|COUNT|LEN)$/.test(command)) return 0;

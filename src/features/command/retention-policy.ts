@@ -17,7 +17,7 @@ import { DEAD_KEPT_BY_CHOICE, DEAD_KEPT_DEFAULT, KEEP_ALL } from "../../protocol
 
 /**
  * Which finished jobs to keep: none (`true`), all (`false`), the newest N, or `{ count, age }`. The count applies to
- * the whole queue, the age to each job. The age needs a unit, as in `"1d"`.
+ * the whole queue, but spares the jobs that `false` or an age keeps. The age needs a unit, as in `"1d"`.
  */
 export type Retention = boolean | number | { readonly count?: number; readonly age?: DurationWithUnit };
 
@@ -30,7 +30,7 @@ export interface Keep {
   readonly count: number;
   /** The maximum age in ms; 0 for no limit. */
   readonly ms: number;
-  /** Set if nobody chose this count, so that it spares the jobs that were asked to stay. */
+  /** Set if nobody chose this count, so that it spares recent failures and those with a larger one. */
   readonly isDefault?: true;
 }
 

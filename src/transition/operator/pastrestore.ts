@@ -7,12 +7,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPastrestore } from "../check/operator/pastrestore.generated.ts";
+import { KEPT_FROM_COUNTS } from "../logic/options/kept-mark.ts";
 import { erase } from "../logic/remove/erase.ts";
 import { PASTRESTORE_ARG, PASTRESTORE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { addToFinished, expireAfter, typeCheckExpiry, typeCheckFinished } from "../store/finished/finished.ts";
 import { adoptStaged, countStaged, stagedJob } from "../store/history/staged-job.ts";
-import { isJobId, jobExists, NO_JOB_ID, readFields, wholeOr } from "../store/jobs/job.ts";
+import { isJobId, jobExists, NO_JOB_ID, readFields, wholeOr, writeField } from "../store/jobs/job.ts";
 import { assignName, assignNameFor, freeName, isNameTaken, nameOwner } from "../store/jobs/names.ts";
 import { reindexTags } from "../store/jobs/tags.ts";
 import { takeSavedToken } from "../store/jobs/tokens.ts";
@@ -51,6 +52,8 @@ function restore(s: Server, base: Bytes, id: Bytes, args: Bytes[], isCopy: boole
   if (isCopy) return 1;
   // If its client dies before the retry, the job must not stay, with its alias.
   expireAfter(s, base, id, MARK_MS);
+  // Until then, no other retention may delete it.
+  writeField(s, row, "kept", KEPT_FROM_COUNTS);
   assignNameFor(s, base, markOf(id), args[PASTRESTORE_ARG.sequence], MARK_MS);
   if (state === "dead" && alias !== false && !isNameTaken(s, base, alias)) assignName(s, base, alias, id);
   if (tags === false) indexUntagged(s, base, [id]);

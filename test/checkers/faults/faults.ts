@@ -68,11 +68,14 @@ export const FAULTS = {
     [DEDUPLICATION, '"latest" ? FOLLOW : SUPPRESS', '"latest" ? SUPPRESS : SUPPRESS'],
   ],
   "recent failures are deleted, and old ones stay": [
-    [
-      "transition/logic/retry/dead-trim.ts",
-      "countDeadUntil(s, base, s.now() - DEAD_RECENT_MS)",
-      "Math.max(0, excess - 100)",
-    ],
+    ["transition/logic/retry/dead-trim.ts", "countDeadUntil(s, base, s.now() - recentMs)", "Math.max(0, excess - 100)"],
+  ],
+  "a count deletes kept jobs": [
+    ["transition/logic/finish/count-trim.ts", "return marked > trim.count;", "return false;"],
+  ],
+  "kept jobs stop a count": [["transition/logic/finish/count-trim.ts", "else if (isSettled) {", "else if (false) {"]],
+  "a stored age applies only to later jobs": [
+    ["transition/logic/finish/stored-age.ts", "if (!isStored) return NOT_STORED;", "return NOT_STORED;"],
   ],
   "a new time zone restarts a schedule": [
     [

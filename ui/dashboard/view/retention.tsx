@@ -42,8 +42,9 @@ export function RetentionForm({ status }: { status: Status }) {
       run={run}
     >
       <p class="full muted">
-        Keeping jobs uses memory and lowers peak throughput. Jobs beyond these limits are deleted as new ones complete.
-        This has no effect where a definition, job or worker sets <code>removeOnComplete</code>.
+        Keeping jobs uses memory and lowers peak throughput. Jobs beyond the number are deleted as new ones complete,
+        and those over the age right away. This has no effect where a definition, job or worker sets{" "}
+        <code>removeOnComplete</code>.
       </p>
       <HistoryKeeps queue={queue} />
       <p class="full muted">Kept now: {keptText(retention).toLowerCase()}.</p>

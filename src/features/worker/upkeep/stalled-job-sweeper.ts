@@ -21,6 +21,7 @@ import type { Sweeps } from "../later-parts.ts";
 import type { LeaseKeeper } from "../lease/lease-keeper.ts";
 import type { StallWatch } from "../lease/stall-watch.ts";
 import type { LineKeeper } from "../limits/line-keeper.ts";
+import type { WorkerSettings } from "../settings/worker-settings.ts";
 import type { DeadlineKeeper } from "./deadline-keeper.ts";
 import type { DeathReporter } from "./death-reporter.ts";
 import type { OldFailureTrimmer } from "./old-failure-trimmer.ts";
@@ -44,13 +45,18 @@ interface SweepPeers extends LoopParts {
   readonly lines: LineKeeper;
   readonly deadlines: DeadlineKeeper;
   readonly tagPruner: TagPruner;
-  readonly oldFailures: OldFailureTrimmer | undefined;
+  readonly oldFailures: OldFailureTrimmer;
   readonly deaths: DeathReporter;
   readonly poison: PoisonReporter | undefined;
   readonly flowRelay: ChildResultRelay | undefined;
   readonly flowWatch: FlowWatch;
   readonly laneCleaner: ImplicitLaneCleaner;
   readonly schedulers: SchedulerLoop | undefined;
+}
+
+function hasOwnRetention({ keepCompleted, jobOptions }: WorkerSettings): boolean {
+  const byName = jobOptions?.values().map((options) => options.keepCompleted) ?? [];
+  return [keepCompleted, ...byName].some((keep) => keep !== undefined && keep.count > 0);
 }
 
 /** Recovers the stalled jobs of one queue. */
@@ -62,6 +68,8 @@ export class StalledJobSweeper extends BackgroundService<SweepPeers> implements 
   #isBehind = false;
   /** The polling interval for which the next round was planned. */
   #plannedForMs = 0;
+  /** Earlier releases marked no job, so the queue's stored age must spare those that this worker's option may keep. */
+  readonly #agedJobs = hasOwnRetention(this.worker.settings) ? "marked" : "unmarked";
 
   constructor(worker: SweepPeers) {
     super(worker, "sweeping", { isPoll: true });
@@ -144,7 +152,7 @@ export class StalledJobSweeper extends BackgroundService<SweepPeers> implements 
     const places = [keys.active, keys.pending, keys.dead, keys.base];
     const args = [String(settings.crashLimit), String(JOBS_PER_SWEEP), ...keepDeadArguments(keepCrashed(settings))];
     const { horizonMs } = pace;
-    args.push("0", String(horizonMs), "upkeep", "deadlines", "deaths", "tags");
+    args.push("0", String(horizonMs), "upkeep", "deadlines", "deaths", "tags", this.#agedJobs);
     const sentAt = clock.now();
     // Calls keep their order, so the sweep cannot take this worker's own jobs for crashed ones.
     this.worker.leases.renewOverdue();
@@ -154,7 +162,7 @@ export class StalledJobSweeper extends BackgroundService<SweepPeers> implements 
     const { quietMs, upkeep, deaths = [] } = reply;
     if (quietMs !== undefined) pace.quietFor(quietMs);
     loop.poller.noteSweepReply(sentAt, reply.hasWakeSignal === true);
-    this.worker.oldFailures?.noteSweep();
+    this.worker.oldFailures.noteSweep();
     if (reply.hasFlowSignals) this.worker.flowRelay?.kick();
     if (upkeep === "waiting" || upkeep === "both") this.worker.flowWatch.noteWaiting();
     if (upkeep === "implicit_lanes" || upkeep === "both") this.worker.laneCleaner.kick();

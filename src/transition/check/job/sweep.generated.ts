@@ -9,7 +9,7 @@ import { demandSnapshots } from "../../store/permissions.ts";
 /** Validates the arguments and keys of `EMQ.SWEEP`. Returns the error, or an empty string. */
 export function checkSweep(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 4) return "ERR EMQ.SWEEP takes 4 keys";
-  if (args.length < 2 || args.length > 10) return "ERR wrong number of arguments for 'EMQ.SWEEP' command";
+  if (args.length < 2 || args.length > 11) return "ERR wrong number of arguments for 'EMQ.SWEEP' command";
   if (!s.int(args[0], 0, 2147483648)) return "ERR EMQ.SWEEP bad argument max_stalled";
   if (!s.int(args[1], 0, 1000)) return "ERR EMQ.SWEEP bad argument limit";
   if (args.length > 2 && !s.int(args[2], 0, 9007199254740991)) return "ERR EMQ.SWEEP bad argument dead_n";
@@ -20,6 +20,7 @@ export function checkSweep(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (args.length > 7 && args[7] !== "deadlines") return "ERR EMQ.SWEEP bad argument watch";
   if (args.length > 8 && args[8] !== "deaths") return "ERR EMQ.SWEEP bad argument describe";
   if (args.length > 9 && args[9] !== "tags") return "ERR EMQ.SWEEP bad argument index";
+  if (args.length > 10 && args[10] !== "marked" && args[10] !== "unmarked") return "ERR EMQ.SWEEP bad argument ages";
   const base = keys[3];
   if (!s.base(base) || keys[0] !== `${base}active` || keys[1] !== `${base}pending` || keys[2] !== `${base}dead`)
     return "ERR EMQ.SWEEP keys do not match the wire-4 layout";

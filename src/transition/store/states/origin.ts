@@ -119,7 +119,7 @@ export function leaveAnyState(s: Server, base: Bytes, id: Bytes, jobFields: (Byt
   } else if (state === "completed" || state === "dead") {
     typeCheckExpiry(s, base);
     leaveFinished(s, base, id, orEmpty(state));
-    clearFields(s, row, ["finished_at", "cancel", "cancel_cause", "death_cause", "withdrawn", "failed_child"]);
+    clearFields(s, row, ["finished_at", "kept", "cancel", "cancel_cause", "death_cause", "withdrawn", "failed_child"]);
     deleteOutcome(s, row);
   } else {
     typeCheckAwaiting(s, base);

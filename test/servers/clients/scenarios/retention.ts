@@ -1,4 +1,4 @@
-/** Default retention of failures (docs/guide/results.md, "Keeping finished jobs"). */
+/** Retention of finished jobs (docs/guide/results.md, "Keeping finished jobs"). */
 
 import { addDeadEntries } from "../../../support/dead-entries.ts";
 import { ALWAYS, type ClientWorld, HOUR } from "../../../support/worlds/client-world.ts";
@@ -24,6 +24,25 @@ export const RETENTION: readonly Scenario[] = [
       const { id } = await world.queue.add("run", { failures: ALWAYS }, { attempts: 1 });
       await world.outcome(id);
       return { whileIdle, afterDeath: await deadCount(world) };
+    },
+  },
+  {
+    title: "a count spares the jobs that are kept by false or an age, and a stored age applies to those that it keeps",
+    expected: { afterCount: [true, true, true, false, true], afterAge: [true, true, false, false, true] },
+    async run(world) {
+      await world.queue.setRetention({ removeOnComplete: { age: "1h" } });
+      world.work();
+      const ids: string[] = [];
+      for (const removeOnComplete of [false, { age: "1h", count: 100 }, undefined, 1, 1] as const) {
+        const { id } = await world.queue.add("echo", 0, { removeOnComplete });
+        await world.outcome(id);
+        ids.push(id);
+      }
+      const areKept = () => Promise.all(ids.map(async (id) => (await world.queue.getState(id)) === "completed"));
+      const afterCount = await areKept();
+      await world.queue.setRetention({ removeOnComplete: { age: "1ms" } });
+      await world.until(async () => !(await areKept())[2]);
+      return { afterCount, afterAge: await areKept() };
     },
   },
 ];

@@ -40,6 +40,17 @@ function outlastsRelease({ name, changed, released, current }: KeyDifference): b
   return /^job:\w+:(?:output|watch)$/.test(name) && changed.join() === "(expiry)" && (is < 0 || is > was);
 }
 
+/** Whether the release has deleted a finished job that was kept by `false` or an age, and the current side has not. */
+function sparesKeptJob({ stored, lastSeen }: Difference): boolean {
+  const expiring = [...lastSeen].find(([key]) => key.endsWith("expiry"))?.[1] ?? {};
+  const hasStoredRetention = [...lastSeen].some(([key, meta]) => key.endsWith("meta") && "keep_ms" in meta);
+  return stored.some(({ name, released, current: { finished_at, kept = "", opts = "" } }) => {
+    if (finished_at === undefined || "state" in released) return false;
+    const isAsked = /^[ka1]/.test(String(kept)) || /"removeOn\w+":(?:false|[^}]*"age")/.test(String(opts));
+    return isAsked || hasStoredRetention || name.slice("job:".length) in expiring;
+  });
+}
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
@@ -50,6 +61,7 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     difference.releasedReply === 2 &&
     difference.reply !== 2 &&
     difference.stored.some(({ released }) => released["skip_why"] === "backlog"),
+  "A job that is kept by `false` or an age outlasts a count, and an age that has since been raised": sparesKeptJob,
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
@@ -57,4 +69,7 @@ export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }
   // One entry per kind of data, below a comment that names it.
   // The cause of a clean-up that the server begins.
   { key: /^job:\w+:steps$/, field: /^w:dying$/ },
+  // The retention under which a job has ended, and how far trims have read.
+  { key: /^job:\w+$/, field: /^kept$/ },
+  { key: /^metrics:(?:completed|failed)$/, field: /^spared/ },
 ];

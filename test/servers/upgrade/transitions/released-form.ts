@@ -20,11 +20,13 @@ const withDeferredKey: Downgrade = (_, keys) => ({ keys: keys.toSpliced(2, 0, `$
 /** How to turn each changed command into its released form. */
 const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
+  DTRIM: (args) => args.slice(0, 1),
   PADJUST: withDeferredKey,
   PERMIT: withDeferredKey,
   POFFER: withDeferredKey,
   PSTATUS: withDeferredKey,
   PTAKE: withDeferredKey,
+  SWEEP: (args) => args.slice(0, 10),
 };
 
 /** Returns the operation as the latest release accepts it, or `undefined` if it has no such form. */

@@ -39,7 +39,7 @@ it.each([
   [{ removeOnFail: 10_000 }, "absent"],
   [{ removeOnFail: 5 }, "absent"],
 ])(
-  "with %o, jobs that were asked to stay are %s, and a failed clean-up stays",
+  "with %o, a job with a larger count is %s, and kept jobs and a failed clean-up stay",
   { tags: "slow" },
   async (options, state) => {
     const { world, kill, fill, states } = setup();
@@ -49,7 +49,7 @@ it.each([
     await fill();
     await world.advance(8 * 86_400_000);
     await kill(options);
-    expect(await states([...asked, ...others])).toEqual([state, state, state, state, "dead", "absent", "absent"]);
+    expect(await states([...asked, ...others])).toEqual(["dead", state, "dead", "dead", "dead", "absent", "absent"]);
   },
 );
 

@@ -72,7 +72,7 @@ describe("a completed job", () => {
     expect(await kept()).toEqual([...byQueue.slice(1), byJob]);
     const other = new QueueCore<Record<string, unknown>>(QUEUE, { engine: world.engine, release: async () => {} });
     const byWorker = await run(other);
-    expect(await kept()).toEqual([byWorker]);
+    expect(await kept()).toEqual([byJob, byWorker]);
     await world.closeAll();
     await plain.queue.close();
   });
@@ -210,6 +210,21 @@ describe("a dead job", () => {
     await world.settle();
     expect([await queue.getState(gone.id), await queue.getState(stays.id)]).toEqual(["absent", "dead"]);
     expect(reported).toEqual([gone.id, "dead", stays.id, "dead"]);
+    await world.closeAll();
+  });
+
+  test.each([true, 5])("that crashed keeps its own removeOnFail beside a worker's %j", async (removeOnFail) => {
+    const { world, queue } = setup();
+    const forever = await queue.add("a", 1, { removeOnFail: false, jobId: "order" });
+    const aged = await queue.add("a", 1, { removeOnFail: { age: "10s" } });
+    await world.jobs.turn(QUEUE, { worker: "gone", leaseMs: 100, want: 2 });
+    world.worker(() => {}, { crashLimit: 1, removeOnFail });
+    const states = () => Promise.all([forever, aged].map(({ id }) => queue.getState(id)));
+    await world.advance(3000);
+    expect(await states()).toEqual(["dead", "dead"]);
+    expect(await queue.add("a", 1, { jobId: "order" })).toMatchObject({ outcome: "duplicate" });
+    await world.advance(15_000);
+    expect(await states()).toEqual(["dead", "absent"]);
     await world.closeAll();
   });
 

@@ -33,7 +33,7 @@ it.each(completions)(
   async (_, complete) => {
     const q = new JobScene();
     await q.startWorkflow(B, { alias: "x" });
-    await q.complete(B, { result: "old", keep_n: 5, keep_ms: 900, result_ms: 900 });
+    await q.complete(B, { result: "old", keep_n: 1, keep_ms: 900, result_ms: 900 });
     await q.advance(1);
     await q.start(A, { opts });
     await complete(q);

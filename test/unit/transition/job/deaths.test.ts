@@ -272,5 +272,5 @@ it("a crashed job that its worker keeps for ever is marked for other workers", a
   const q = new JobScene();
   await q.start(A);
   await q.crash({ crashLimit: 1, deadCount: NEVER });
-  expect(await q.field(A, "kept")).toEqual("1");
+  expect(await q.field(A, "kept")).toEqual("k");
 });
