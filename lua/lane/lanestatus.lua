@@ -11,7 +11,8 @@ function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 
 function()local a=redis.call("TIME")T=a[1]*1000+math.floor(a[2]/1000)return T end,
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end,
 function(a,b)local c=a.."job:"..b local d=S("HGET",c,"state")if d=="dead"then local e=S("HMGET",a.."job:"..b,"state","group","holds_lane")return e[1]=="dead"and e[2]and e[3]and (
-function(a,b)return not s[11](b)and((S("SISMEMBER",a.."gordered",b)==1 or S("HEXISTS",a.."meta","lane_ordered")==1 and s[6](a,b,s[9](a,b)))and S("HEXISTS",a.."meta","lane_on_dead")~=1)end)(a,e[2])end a=d=="awaiting_children"if not a then a=d=="scheduled"if a then local e=S("HGET",c,"attempts")local f=S("HGET",c,"steps")a=f and f==e end end return a end,
+function(a,b)return not s[11](b)and((S("SISMEMBER",a.."gordered",b)==1 or S("HEXISTS",a.."meta","lane_ordered")==1 and s[6](a,b,s[9](a,b)))and (
+function(a,b)local c=S("ZSCORE",a.."g:"..b..":exclusive","limit")return not c and 0 or tonumber(string.sub(c,2))end)(a,b)==0 and S("HEXISTS",a.."meta","lane_on_dead")~=1)end)(a,e[2])end a=d=="awaiting_children"if not a then a=d=="scheduled"if a then local e=S("HGET",c,"attempts")local f=S("HGET",c,"steps")a=f and f==e end end return a end,
 __index=function(s,k)local f if k<=8 then if k<=6 then
 f=function(a,b,c)if math.floor(c/4)~=2*math.floor(c/8)or math.floor(c/1)~=2*math.floor(c/2)then return false end local d=S("HGET",a.."glimit",b)return not d or d=="1"or S("HGET",a.."ginherited",b)==d end else if k<=7 then
 f=function(a,b,c)if s[11](b)then return 15 end c=c and s[9](a,b)or 0 if c<16 then return c end local d=S("HGET",a.."glimit",b)d=d and s[2](d,0,9007199254740991)and tonumber(d)or 0 local e if d==0 then e=true else local f=false for g,h in ipairs(S("ZRANGE",a.."g:"..b..":pending",0,(d<100 and d or 100)-1))do if (

@@ -7,6 +7,7 @@ import { numberReply } from "../../features/command/command-reply.ts";
 import { Jobs } from "../../features/command/job-commands.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import { readServerNow } from "../../features/command/server-clock.ts";
+import { countDeadHeldLanes } from "../../features/flow/lanes/held-lanes.ts";
 import { readHistoryHealth } from "../../features/history/history-health.ts";
 import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import { countRunnable } from "../../features/lane/runnable-count.ts";
@@ -73,6 +74,7 @@ function measuredQueue(engine: Engine, queue: string): MeasuredQueue {
     workers: () => readWorkers({ engine, keys: new QueueKeys(queue) }),
     getBlockedCounts: () => countBlockedJobs(engine, queue),
     getRetryingCount: () => countRetryingJobs(engine, queue),
+    getHeldLaneCount: () => countDeadHeldLanes(engine, queue),
     getMemory: () => readServerMemory(engine, queue),
     getHistoryHealth: () => readHistoryHealth({ engine, queue }),
     limiters: () => readQueueLimiters(engine, queue),

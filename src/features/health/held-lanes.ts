@@ -5,13 +5,10 @@ import { quote } from "../../protocol/quote.ts";
 import { heldLanesKey, laneKey } from "../../transition/store/keys.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { readEach } from "../command/job-place.ts";
-import { readDeadHolder } from "../flow/lanes/held-lanes.ts";
+import { countDeadHeldLanes, DEAD_HELD_SCORES, readDeadHolder } from "../flow/lanes/held-lanes.ts";
 import { commandText, counted, type Finding, QUOTED_NAMES_MAX, type QueueCheck, readEntries } from "./queue-check.ts";
 
-/** The scores in `gheld` of the lanes that dead jobs hold. */
-const DEAD_HELD = ["-inf", "-1"];
-
-/** How many of them are examined. The others are only counted. */
+/** How many lanes are examined. The others are only counted. */
 const EXAMINED_MAX = 100;
 
 /** How many of those are searched for a holder to name, because older workers leave stale entries for a moment. */
@@ -25,10 +22,9 @@ interface HeldLane {
 export async function findHeldLanes(check: QueueCheck): Promise<Finding[]> {
   const { engine, keys } = check;
   if (!check.mayHaveHeldLanes) return [];
-  const key = heldLanesKey(keys.base);
-  const count = numberReply(await engine.command(["ZCOUNT", key, ...DEAD_HELD]));
+  const count = await countDeadHeldLanes(engine, keys.queue);
   if (count === 0) return [];
-  const entries = await readEntries(check, { key, count: EXAMINED_MAX }, DEAD_HELD);
+  const entries = await readEntries(check, { key: heldLanesKey(keys.base), count: EXAMINED_MAX }, DEAD_HELD_SCORES);
   const lanes = await readEach(entries, async ({ member }) => ({
     lane: member,
     waiting: numberReply(await engine.command(["ZCARD", laneKey(keys.base, member)])),

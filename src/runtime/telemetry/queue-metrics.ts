@@ -25,6 +25,7 @@ export interface MeasuredQueue {
   getBlockedCount?(): Promise<number>;
   getBlockedCounts?(): Promise<BlockedCounts>;
   getRetryingCount?(): Promise<number>;
+  getHeldLaneCount?(): Promise<number>;
   getMemory?(): Promise<ServerMemory | undefined>;
   getHistoryHealth?(): Promise<HistoryHealth | undefined>;
   limiters?(): Promise<readonly QueueLimiter[]>;
@@ -69,6 +70,7 @@ export const QUEUE_METRICS: readonly Metric<QueueState>[] = [
     "Jobs that wait for a retry: their own, or that of a step or an undo.",
     ({ retryingCount }) => retryingCount,
   ],
+  ["echomq_queue_held_lanes", "Ordered lanes that a dead job holds.", ({ heldLanes }) => heldLanes],
   ["echomq_queue_workers", "Number of live workers.", ({ workerCount }) => workerCount],
   ["echomq_queue_completed_jobs_total", "Jobs completed by all workers.", ({ counts }) => counts.completed],
   ["echomq_queue_died_jobs_total", "Jobs that failed permanently, across all workers.", ({ counts }) => counts.failed],
@@ -127,19 +129,41 @@ export function scrapedMetrics<State>(metrics: readonly Metric<State>[]): Scrape
 
 /** `blocked` is a number if the queue does not tell the causes apart. */
 export async function readQueueState(queue: MeasuredQueue) {
-  const [counts, oldestMs, isPaused, workers, limiters = [], blocked = 0, retryingCount = 0, memory, history] =
-    await Promise.all([
-      queue.getJobCounts(...ALL_COUNT_WORDS),
-      queue.oldestPendingAge(),
-      queue.isPaused(),
-      queue.workers(),
-      queue.limiters?.(),
-      queue.getBlockedCounts?.() ?? queue.getBlockedCount?.(),
-      queue.getRetryingCount?.(),
-      queue.getMemory?.(),
-      queue.getHistoryHealth?.(),
-    ]);
-  return { counts, oldestMs, isPaused, workerCount: workers.length, limiters, blocked, retryingCount, memory, history };
+  const [
+    counts,
+    oldestMs,
+    isPaused,
+    workers,
+    limiters = [],
+    blocked = 0,
+    retryingCount = 0,
+    memory,
+    history,
+    heldLanes = 0,
+  ] = await Promise.all([
+    queue.getJobCounts(...ALL_COUNT_WORDS),
+    queue.oldestPendingAge(),
+    queue.isPaused(),
+    queue.workers(),
+    queue.limiters?.(),
+    queue.getBlockedCounts?.() ?? queue.getBlockedCount?.(),
+    queue.getRetryingCount?.(),
+    queue.getMemory?.(),
+    queue.getHistoryHealth?.(),
+    queue.getHeldLaneCount?.(),
+  ]);
+  return {
+    counts,
+    oldestMs,
+    isPaused,
+    workerCount: workers.length,
+    limiters,
+    blocked,
+    retryingCount,
+    memory,
+    history,
+    heldLanes,
+  };
 }
 
 /** A queue without history has no samples. */

@@ -7,11 +7,13 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EXEMPT_ORDER } from "../../protocol/shared-values.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
+import { setOwnLimit } from "../logic/deduplication/exclusive-lane.ts";
 import { reviewHold, reviewLimit } from "../logic/lane/lane-review.ts";
 import { GORDER_ARG, GORDER_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
+import { readExclusive } from "../store/lanes/implicit-lanes.ts";
 import { hasRoomForLimit } from "../store/lanes/inherited-limits.ts";
-import { readLanes, setLimit } from "../store/lanes/lane.ts";
+import { readLanes } from "../store/lanes/lane.ts";
 import { hasFlag, isExemptionFull, setFlag, storedFlags } from "../store/lanes/lane-defaults.ts";
 import { typeCheckHeldLanes } from "../store/lanes/lane-hold.ts";
 import {
@@ -47,8 +49,9 @@ export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const change = beginChange(s, base);
   readLanes(s, base, [lane], 1);
   typeCheckHeldLanes(s, base);
+  readExclusive(s, base, lane);
   reviewLimit(s, base, lane);
-  if (changes) setLimit(s, base, lane, wanted ? 1 : 0);
+  if (changes) setOwnLimit(s, base, lane, wanted ? 1 : 0);
   setFlag(s, base, lane, EXEMPT_ORDER, isExempt);
   if (wanted) markLaneOrdered(s, base, lane);
   else unmarkLaneOrdered(s, base, lane);

@@ -25,6 +25,19 @@ export const FAULTS = {
     ["transition/logic/finish/parent.ts", "if (left === 0 && fields[", "if (left < 0 && fields["],
   ],
   "a waiting parent does not hold its lane": [["transition/flow/park.ts", "holdLane(s, base, id, lane);", ";"]],
+  "the crash limit opens an ordered lane": [
+    ["transition/logic/retry/stalled.ts", "holdForDead(s, base, id, group);", ";"],
+  ],
+  "a retried holder goes last": [
+    ["transition/logic/revive/revive.ts", "goFirst(s, base, id, lane, fields[FINISHED.priority]);", ";"],
+  ],
+  "a singleton job takes its lane's own limit": [
+    [
+      "transition/logic/deduplication/exclusive-lane.ts",
+      "setLimit(s, base, lane, isPostponed ? 1 : limit);",
+      "setLimit(s, base, lane, limit);",
+    ],
+  ],
   "a timeout strikes at half its time": [
     [
       "features/worker/handler/time-limits.ts",

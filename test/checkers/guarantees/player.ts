@@ -3,6 +3,7 @@
  * are idle, lists the jobs, removes them and looks for what is left.
  */
 
+import { openHeldLanes } from "../runner/open-held-lanes.ts";
 import { playOn, type Stage } from "../runner/stage.ts";
 import type { Target } from "../runner/target.ts";
 import { Caller } from "./caller.ts";
@@ -115,11 +116,17 @@ class Player {
       // A crash that was already under way may have taken the last worker.
       this.#fleet.replaceMissing();
       if ((await this.#looksIdle()) && (await this.#looksIdle()) && progress() === seen) return true;
+      await this.#openHeldLanes();
       if (++polls !== PROMOTE_AFTER_POLLS) continue;
       await this.#freeBlockedWorkflows();
       for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{}] });
     }
     return false;
+  }
+
+  /** Lets the lanes go on behind their dead jobs. `held-lanes/` checks those holds. */
+  async #openHeldLanes(): Promise<void> {
+    for (const queue of this.#queues) await openHeldLanes(this.#session.observers[queue]).catch(() => {});
   }
 
   /** Cancels those that time out or whose data is damaged, because no try would help, and tries the others now. */

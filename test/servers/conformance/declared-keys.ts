@@ -43,6 +43,7 @@ const MEMBER_SOURCES = [
   "awaiting",
   "g:<group>:hold",
   "g:<group>:away",
+  "g:<group>:exclusive",
   "gimplicit",
   "resumed",
   "limited:<part>",

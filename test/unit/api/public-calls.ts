@@ -176,6 +176,7 @@ export const WITHOUT_SIGNAL: Record<string, string> = {
     AcrossQueues.resume Limiter.pauseFor Limiter.resume EventStream.archived EventStream.setArchived`,
   "returns a summary of bounded size": `
     Queue.getOverview Queue.getJobCounts Queue.getBlockedCount Queue.getBlockedCounts Queue.getRetryingCount
+    Queue.getHeldLaneCount
     Queue.getMemory Queue.count Queue.getRunnableCount Queue.oldestPendingAge Queue.getProblems Queue.getHistoryHealth
     Queue.getStats Queue.throughput Queue.topLanes Queue.limiters Queue.workers Lane.counts Lane.depth Lane.status
     Limiter.status OutboxRelay.stats EventStream.groups`,

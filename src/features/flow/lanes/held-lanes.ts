@@ -1,5 +1,5 @@
 /**
- * Repairs the lanes that suspended jobs hold.
+ * Reads and repairs the lanes that suspended or dead jobs hold.
  *
  * A worker of an earlier release resumes or deletes a holder without opening its lane. A worker that stops just after
  * suspending a job leaves the jobs that it waits for unable to pass.
@@ -21,6 +21,14 @@ const HOLDERS_MAX = 100;
 /** The key that lists a queue's held lanes. */
 export function heldLanesOf(queue: string): Bytes {
   return heldLanesKey(new QueueKeys(queue).base);
+}
+
+/** The scores there of the lanes that dead jobs hold. */
+export const DEAD_HELD_SCORES = ["-inf", "-1"] as const;
+
+/** Counts the ordered lanes that dead jobs hold. */
+export async function countDeadHeldLanes(engine: Engine, queue: string): Promise<number> {
+  return numberReply(await engine.command(["ZCOUNT", heldLanesOf(queue), ...DEAD_HELD_SCORES]));
 }
 
 /** Reads the jobs that are recorded as holding a lane. */

@@ -10,6 +10,7 @@ import type { Server } from "../../server.ts";
 import { readFields } from "../jobs/job.ts";
 import { heldLanesKey, jobKey } from "../keys.ts";
 import { hasSetting } from "../settings.ts";
+import { limitSetAside } from "./exclusive-jobs.ts";
 import { followsDefaultOrder, hasInternalName, storedFlags } from "./lane-defaults.ts";
 import { laneDepth } from "./lane-jobs.ts";
 import { hasOwnOrder } from "./lane-settings.ts";
@@ -20,7 +21,7 @@ export function waitsForDead(s: Server, base: Bytes, lane: Bytes): boolean {
   const isOrdered =
     hasOwnOrder(s, base, lane) ||
     (hasSetting(s, base, "lane_ordered") && followsDefaultOrder(s, base, lane, storedFlags(s, base, lane)));
-  return isOrdered && !hasSetting(s, base, "lane_on_dead");
+  return isOrdered && limitSetAside(s, base, lane) === 0 && !hasSetting(s, base, "lane_on_dead");
 }
 
 /** Whether a job is dead and still holds its lane under the present settings. @cold */

@@ -9,6 +9,7 @@ import { NUMBER_MAX } from "../../bound.ts";
 import type { Server } from "../../server.ts";
 import { implicitLanesKey, laneAwayKey } from "../keys.ts";
 import { typeCheckAway } from "./away-jobs.ts";
+import { typeCheckExclusiveJobs } from "./exclusive-jobs.ts";
 
 /** The time until a lane is checked again. */
 export const LANE_CHECK_MS = 2000;
@@ -27,6 +28,7 @@ export function checkLaneIn(s: Server, base: Bytes, lane: Bytes, ms: number, own
 export function readExclusive(s: Server, base: Bytes, lane: Bytes): void {
   s.call("ZCARD", implicitLanesKey(base));
   typeCheckAway(s, base, lane);
+  typeCheckExclusiveJobs(s, base, lane);
 }
 
 /** Lists a job's lane, and the job `away` unless that is empty. `isNewLimit`: this call has set the limit. @cold */

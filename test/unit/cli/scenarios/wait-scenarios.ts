@@ -23,6 +23,24 @@ export const WAITS: Scenario[] = [
     },
   },
   {
+    name: "the lanes that dead jobs hold are opened",
+    covers: ["or give that job up with", "To retry every dead job", "is held by job …, which is dead"],
+    async run({ queue, ledger, down, start, add, cli, status, follow }) {
+      await queue.setLimits({ lanes: { ordered: true } });
+      start();
+      down.add("mail");
+      for (const lane of [LANE, LANE, "b", "b", "c", "c", "d", "d"]) await add(MAIL, { lane });
+      await cli("explain", await add(MAIL, { lane: LANE }));
+      down.clear();
+      await follow(await status(), "remove");
+      expect(ledger).toHaveLength(2);
+      await follow(await status(), "retry");
+      expect(ledger).toHaveLength(4);
+      await follow(await status(), "--all");
+      expect(ledger).toHaveLength(8);
+    },
+  },
+  {
     name: "a paused worker is resumed",
     covers: [
       "Every worker is paused",
