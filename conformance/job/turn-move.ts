@@ -54,6 +54,7 @@ export const turnMoveScenarios: readonly ScenarioDraft[] = [
         await move(t, [id, "1", "a"]);
         same((await claim(t, 9)).length, 2, `claims after the move under a ${way} rate`);
         await t.act("DRAIN", ["100", "0"]);
+        await t.jobs.setLimits(t.queue, { rate: null });
       }
     },
   },

@@ -145,7 +145,7 @@ export const gdefaultsScenarios: readonly ScenarioDraft[] = [
       await scene.add("b");
       same([await scene.lanesOf(9), (await t.members("rest")).sort()], [[], ["a", "b"]], "claims and cooldowns");
       const lifeMs = Number(await t.command("PTTL", t.key("g:b:usage")));
-      same(lifeMs > 0 && lifeMs <= HOUR.duration, true, "whether the usage expires with its window");
+      same(lifeMs > 0 && lifeMs <= 2 * HOUR.duration, true, "whether the usage expires within two durations");
     },
   },
   {

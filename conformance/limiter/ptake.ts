@@ -42,6 +42,7 @@ export const ptakeScenarios: readonly ScenarioDraft[] = [
         same(await outcomeOf(t, "first", { cost: 6e11, rates }), "granted", `the first call of a ${algorithm}`);
         same(await takePermit(t, "second", { cost: 5e11, rates }), ["later", 900_000], "a call beyond the quota");
         same(await outcomeOf(t, "third", { cost: 4e11, rates }), "granted", "the rest of the quota");
+        await t.command("DEL", t.key("permits:usage"));
       }
     },
   },
@@ -53,6 +54,7 @@ export const ptakeScenarios: readonly ScenarioDraft[] = [
         const outcomes: string[] = [];
         for (const cost of [6, 5, 4, 1]) outcomes.push(await outcomeOf(t, "a", { cost, rates: hourly(10, algorithm) }));
         same(outcomes, ["granted", "later", "granted", "later"], `four calls under a ${algorithm}`);
+        await t.command("DEL", t.key("permits:usage"));
       }
     },
   },

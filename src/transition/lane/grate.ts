@@ -17,11 +17,17 @@ import { isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { typeCheckBackoffs } from "../store/limits/cooldowns.ts";
 import { burstOf, changesCounting, RULE } from "../store/limits/rate-arithmetic.ts";
-import { countRateFields, countRoutedName, forgetSpent, readLaneRateRule, setLaneRate } from "../store/limits/rates.ts";
+import {
+  convertUsage,
+  countRateFields,
+  countRoutedName,
+  readLaneRateRule,
+  setLaneRate,
+} from "../store/limits/rates.ts";
 import { releaseNameRatedLanes } from "../store/limits/stopped-lanes.ts";
 import { beginChange, endChange, noteClaimable, noteWorkerNeeded } from "../store/states/change.ts";
 
-/** Maximum fields in `rate`. A lane needs three before any usage, and six in a sliding window. */
+/** Maximum fields in `rate`. A lane needs three before any usage, and up to six with it. */
 const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;
 
 /**
@@ -49,7 +55,7 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     endLaneCooldown(s, base, lane);
     if (isOfName && releaseNameRatedLanes(s, base)) noteWorkerNeeded(change);
   }
-  if (isAnew) forgetSpent(s, base, lane);
+  if (isAnew) convertUsage(s, base, lane, before, args[GRATE_ARG.max], args[GRATE_ARG.duration], burst);
   setLaneRate(s, base, lane, args[GRATE_ARG.max], args[GRATE_ARG.duration], burst);
   if (isOfName && isWanted !== (before[RULE.duration] !== false)) {
     countRoutedName(s, base, isWanted ? 1 : -1);

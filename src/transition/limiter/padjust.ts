@@ -22,7 +22,14 @@ export function padjust(s: Server, given: Bytes[], args: Bytes[]): TransitionRep
   if (pauseMs > supply.pausedMs) pauseLimiter(s, limiter, pauseMs);
   if (args[PADJUST_ARG.refund] !== "0") {
     allowLimiterWrites(s, limiter);
-    refundWindows(s, limiter, supply.windows, s.num(args[PADJUST_ARG.refund]), s.num(args[PADJUST_ARG.chargedAt]));
+    refundWindows(
+      s,
+      limiter,
+      supply.charges,
+      supply.windows,
+      s.num(args[PADJUST_ARG.refund]),
+      s.num(args[PADJUST_ARG.chargedAt]),
+    );
   }
   return isResumed ? 0 : Math.max(pauseMs, supply.pausedMs);
 }

@@ -22,7 +22,7 @@ import {
   type PermitSupply,
   readSupply,
 } from "../logic/limiter/supply.ts";
-import { affordable, slackMs } from "../logic/limiter/windows.ts";
+import { affordable, refreshWindows, slackMs } from "../logic/limiter/windows.ts";
 import { POFFER_ARG, POFFER_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { allowanceOf, type Newcomers, readNewcomers, saveNewcomers } from "../store/limits/newcomers.ts";
@@ -176,6 +176,7 @@ export function poffer(s: Server, given: Bytes[], args: Bytes[]): TransitionRepl
   own.liveUntil = s.now() + ms + LAPSE_MS;
   saveWaitingQueue(s, limiter, supply.queues, own);
   saveNewcomers(s, limiter, newcomers);
+  refreshWindows(s, limiter, supply.charges, supply.windows);
   const limits = joinLimits(args);
   if (own.waitingJobs > 0 && supply.storedLimits !== limits) reportLimits(s, limiter, limits);
   if (waitedLanes > 0 && countWaiting(supply, own) === 0) forgetWaitedLanes(s, keys[POFFER_KEY.lanes]);

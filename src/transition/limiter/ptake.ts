@@ -24,7 +24,7 @@ import {
   readSupply,
   restoreTurn,
 } from "../logic/limiter/supply.ts";
-import { affordable, chargeWindows, windowsAllow } from "../logic/limiter/windows.ts";
+import { affordable, chargeWindows, refreshWindows, windowsAllow } from "../logic/limiter/windows.ts";
 import { PTAKE_ARG, PTAKE_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import {
@@ -150,7 +150,7 @@ function dropOutdated(s: Server, limiter: Limiter, supply: PermitSupply): void {
 }
 
 function grant(s: Server, limiter: Limiter, supply: PermitSupply, args: Bytes[], cost: number): void {
-  chargeWindows(s, limiter, supply.windows, cost);
+  chargeWindows(s, limiter, supply.charges, supply.windows, cost);
   if (args[PTAKE_ARG.concurrency] !== "0")
     leasePermit(s, limiter, args[PTAKE_ARG.permit], s.num(args[PTAKE_ARG.leaseMs]));
 }
@@ -201,7 +201,7 @@ export function ptake(s: Server, given: Bytes[], args: Bytes[]): TransitionReply
     grant(s, limiter, supply, args, cost);
     if (passes) writeLead(s, limiter, lead + 1);
     if (rank !== "started") passNewcomers(newcomers, lane, s.now() + LAPSE_MS);
-  }
+  } else refreshWindows(s, limiter, supply.charges, supply.windows);
   if (isRefused) {
     if (isFirstOfLane) noteFirstOfLane(s, keys[PTAKE_KEY.lanes], supply, newcomers, lane, toPass);
     noteRefusal(s, supply, own, cost, usesOffer);

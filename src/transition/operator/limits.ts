@@ -1,7 +1,7 @@
 /**
  * `LIMITS`: sets the queue's concurrency limit and rate limit.
  *
- * Usage is kept unless the duration or algorithm changes, so raising a limit allows only the difference. Any rate
+ * Usage carries over, so raising a limit allows only the difference. Any rate
  * change ends the queue's cooldown, and the next claim re-evaluates it. Writing the same rate again does not. A removal
  * always does, because that is how to end the back-off of a queue without a rate.
  */
@@ -12,7 +12,7 @@ import { LIMITS_ARG, LIMITS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearBackoff, clearCooldown, typeCheckBackoffs, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
 import { burstOf, changesCounting, RULE } from "../store/limits/rate-arithmetic.ts";
-import { clearWindowCount, forgetSpent, typeCheckRates } from "../store/limits/rates.ts";
+import { clearWindowCount, convertUsage, typeCheckRates } from "../store/limits/rates.ts";
 import { clearSetting, clearSettings, readSettings, writeSettings } from "../store/settings.ts";
 import { beginChange, endChange, noteClaimable } from "../store/states/change.ts";
 import { typeCheckLeases } from "../store/states/leases.ts";
@@ -26,7 +26,7 @@ function setRate(s: Server, base: Bytes, args: Bytes[]): void {
   clearCooldown(s, base, "");
   clearBackoff(s, base, "");
   clearWindowCount(s, base);
-  if (isAnew) forgetSpent(s, base, "");
+  if (isAnew) convertUsage(s, base, "", before, args[LIMITS_ARG.max], args[LIMITS_ARG.duration], burst);
   clearSettings(s, base, ["max", "duration", "burst"]);
   if (args[LIMITS_ARG.max] === "0") return;
   writeSettings(s, base, ["max", args[LIMITS_ARG.max], "duration", args[LIMITS_ARG.duration]]);

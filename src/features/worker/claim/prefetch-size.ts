@@ -10,7 +10,7 @@
  */
 
 import { PREFETCH_MAX } from "../../../core/support/defaults.ts";
-import { PREFETCH_WINDOW_MS } from "../../command/prefetch-recall.ts";
+import { PREFETCH_WINDOW_MS } from "../../../protocol/shared-values.ts";
 import type { PrefetchState } from "../../command/turn-call.ts";
 
 /** The time in which prefetched jobs are expected to start, in ms. Handlers that take less are quick. */

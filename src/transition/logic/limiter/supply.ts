@@ -3,6 +3,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { NUMBER_MAX, numberIn } from "../../bound.ts";
 import type { Server } from "../../server.ts";
+import { type Charges, chargesOf } from "../../store/limits/limiter-usage.ts";
 import {
   CONTENTION,
   countHeldPermits,
@@ -20,6 +21,7 @@ export const LAPSE_MS = 1000;
 
 export interface PermitSupply {
   readonly windows: Quota[];
+  readonly charges: Charges;
   readonly heldPermits: number;
   /** The permits that nobody holds. */
   readonly freePermits: number;
@@ -53,13 +55,15 @@ export function readSupply(
   const heldPermits = countHeldPermits(s, limiter);
   const waiters = countPermitWaiters(s, limiter);
   const contention = readContention(s, limiter);
-  const windows = readWindows(s, limiter, args, from);
+  const charges = chargesOf(s, contention[CONTENTION.charges]);
+  const windows = readWindows(s, limiter, charges, args, from);
   const queues = readWaitingQueues(s, limiter, contention[CONTENTION.queues]);
   const pausedMs = Math.max(0, numberIn(s, contention[CONTENTION.paused], NUMBER_MAX, 0) - s.now());
   const waiterCost = numberIn(s, contention[CONTENTION.cost], UNITS_MAX, 1);
   const freePermits = concurrency === 0 ? NUMBER_MAX : concurrency - heldPermits;
   return {
     windows,
+    charges,
     heldPermits,
     freePermits,
     pausedMs,

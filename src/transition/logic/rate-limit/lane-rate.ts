@@ -14,11 +14,30 @@ import { exemptionsOf, hasFlag, type LaneDefaults } from "../../store/lanes/lane
 import { laneDepth } from "../../store/lanes/lane-jobs.ts";
 import { leaveRing } from "../../store/lanes/ring.ts";
 import { startBackoff, typeCheckBackoffs } from "../../store/limits/cooldowns.ts";
-import { type Rate, rateOf, USAGE } from "../../store/limits/rate-arithmetic.ts";
+import { RATE_MS_MAX, type Rate, rateOf, successorOf } from "../../store/limits/rate-arithmetic.ts";
 import { readDefaultRateUsage, readLaneRate } from "../../store/limits/rates.ts";
+import { USAGE } from "../../store/limits/start-log.ts";
 
 /** A lane's usage of the default limit. `counting` names the duration and algorithm by which it was counted. */
-const DEFAULT_USAGE = layout([...USAGE.all, "counting"]);
+const DEFAULT_USAGE = layout([...USAGE.all, "counting", "log"]);
+
+/** Returns the default rate with a usage that was counted under an earlier one. @cold */
+function convertDefaultRate(
+  s: Server,
+  lane: Bytes,
+  defaults: LaneDefaults,
+  counted: Bytes,
+  stored: (Bytes | false)[],
+): Rate | false {
+  const slash = counted.indexOf("/");
+  const duration = slash < 0 ? counted : s.between(counted, 0, slash);
+  const burst = slash < 0 ? false : s.between(counted, slash + 1, counted.length);
+  // A damaged duration must not lift the limit.
+  const valid = s.int(duration, 1, RATE_MS_MAX) ? duration : "1";
+  const previous = rateOf(s, lane, defaults.rateMax, valid, burst, stored, stored[DEFAULT_USAGE.log]);
+  if (previous === false) return false;
+  return successorOf(s, previous, defaults.rateMax, defaults.rateDuration, defaults.rateBurst);
+}
 
 /** Returns the default rate limit with a lane's usage, or `false`. @cold */
 export function readDefaultRate(
@@ -33,15 +52,11 @@ export function readDefaultRate(
   const burst = defaults.rateBurst;
   const counting = burst === false ? duration : `${duration}/${burst}`;
   const stored = readDefaultRateUsage(s, base, lane);
-  const unused: (Bytes | false)[] = [false, false, false];
-  const rate = rateOf(
-    s,
-    lane,
-    defaults.rateMax,
-    duration,
-    burst,
-    stored[DEFAULT_USAGE.counting] === counting ? stored : unused,
-  );
+  const counted = stored[DEFAULT_USAGE.counting];
+  const rate =
+    counted === false || counted === counting
+      ? rateOf(s, lane, defaults.rateMax, duration, burst, stored, stored[DEFAULT_USAGE.log])
+      : convertDefaultRate(s, lane, defaults, counted, stored);
   if (rate !== false) rate.counting = counting;
   return rate;
 }

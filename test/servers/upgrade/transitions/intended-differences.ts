@@ -51,9 +51,33 @@ function sparesKeptJob({ stored, lastSeen }: Difference): boolean {
   });
 }
 
+/** The keys with a rate's usage. */
+const USAGE_KEY = /(?:^|:)(?:rate|g:.*:usage|permits:usage)$/s;
+
+/** Whether a call has written a window's log, or converted a usage for a changed rate. */
+function writesRollingUsage({ command, stored }: Difference): boolean {
+  return stored.some(({ name, changed, current, before }) => {
+    const hasLog = changed.some((field) => /^[pw]/.test(field) && String(current[field]).includes(","));
+    const isConverted = command === "LIMITS" || command === "GRATE" || ("c" in before && before["c"] !== current["c"]);
+    return USAGE_KEY.test(name) && (hasLog || isConverted);
+  });
+}
+
+/** Whether a call that reports or refunds a rate has found a usage, whose starts now count for longer. */
+function readsRollingUsage({ command, lastSeen }: Difference): boolean {
+  const isReader = ["LANESTATUS", "PADJUST", "PSTATUS", "SCHARGE"].includes(command);
+  return (
+    isReader &&
+    [...lastSeen].some(
+      ([key, fields]) => USAGE_KEY.test(key) && Object.keys(fields).some((field) => field.startsWith("a")),
+    )
+  );
+}
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
+  "A window is rolling, and a rate's usage carries over": (call) => writesRollingUsage(call) || readsRollingUsage(call),
   "The output of an unfinished job does not expire after a year": ({ outcomes, stored }) =>
     outcomes.length === 0 && stored.every(outlastsRelease),
   "A full backlog does not skip the occurrence of a scheduler whose jobs have finished": (difference) =>

@@ -10,7 +10,7 @@ const context = { signal: new AbortController().signal };
 
 it.each([
   ["window", [0, 9e11]],
-  ["sliding", [0, 3e11]],
+  ["sliding", [0, 9e11]],
   ["bucket", [3e11, 9e11]],
 ] as const)("a %s counts every unit of a monthly quota", async (algorithm, later) => {
   const { world, limiterOf } = setup({ rate: { max: 9e11, duration: "30d", algorithm }, maxWait: 0 });

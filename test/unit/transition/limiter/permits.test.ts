@@ -66,16 +66,14 @@ describe("rate limits", () => {
   it.each([
     [WINDOW, 3999, 2],
     [WINDOW, 4000, 10],
-    [SLIDING, 4000, 2],
-    [SLIDING, 5000, 4],
-    [SLIDING, 7500, 9],
-    [SLIDING, 8000, 10],
+    [SLIDING, 3999, 2],
+    [SLIDING, 4000, 10],
     [BUCKET, 1333, 2],
     [BUCKET, 1334, 3],
     [BUCKET, 10_666, 9],
     [BUCKET, 10_667, 10],
-    [WINDOW, -9000, 10],
-    [SLIDING, -9000, 10],
+    [WINDOW, -9000, 2],
+    [SLIDING, -9000, 2],
     [BUCKET, -9000, 2],
   ])("%j, %i ms after a cost of 8, has %i left", async (rates, ms, units) => {
     const { q, take, left } = limiter(rates);
@@ -86,8 +84,8 @@ describe("rate limits", () => {
 
   it.each([
     [WINDOW, 1, 3700],
-    [SLIDING, 1, 3701],
-    [SLIDING, 3, 4501],
+    [SLIDING, 1, 3700],
+    [SLIDING, 3, 3700],
     [BUCKET, 1, 1034],
     [BUCKET, 4, 5034],
   ])("%j, used up 300 ms ago, has %i units in %i ms", async (rates, cost, ms) => {
@@ -102,16 +100,16 @@ describe("rate limits", () => {
   });
 
   it.each([
-    [SLIDING, 5100, 4],
-    [BUCKET, 2000, 2],
-  ])("%j remembers partly refilled usage across a call", async (rates, ms, units) => {
+    [SLIDING, 3333, 1, 9],
+    [BUCKET, 2000, 2, 3],
+  ])("%j remembers its earlier usage across a call", async (rates, ms, units, later) => {
     const { q, take, left } = limiter(rates);
     await take({ cost: 8 });
     q.clock.shift(ms);
     await take();
     expect(await left()).toEqual([units]);
     q.clock.shift(667);
-    expect(await left()).toEqual([units + 1]);
+    expect(await left()).toEqual([later]);
   });
 
   it("are counted separately, and the slowest sets the wait", async () => {

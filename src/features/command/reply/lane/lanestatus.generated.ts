@@ -34,7 +34,7 @@ export interface LanestatusLane {
   readonly rateMax: number;
   /** Its rate's duration. */
   readonly rateDurationMs: number;
-  /** Its rate's burst: -1 for a fixed window, 0 for a sliding one. */
+  /** Its rate's burst: -1 for `window`, 0 for `sliding`. */
   readonly rateBurst: number;
   /** The settings that it has itself, as the sum of 1 (limit), 2 (rate), 4 (order) and 8 (cap). */
   readonly ownFlags: number;

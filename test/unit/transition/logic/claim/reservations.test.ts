@@ -23,7 +23,7 @@ it.each([
   [{ rate: RATE }, 4, "blocked"],
   [{ rate: RATE, concurrency: 6 }, 3, "blocked"],
   [{ rate: { ...RATE, max: 9 } }, 1, "denied"],
-  [{ rate: { ...RATE, algorithm: "sliding" } }, 5, "blocked"],
+  [{ rate: { ...RATE, algorithm: "sliding" } }, 4, "blocked"],
   [{ rate: { ...RATE, algorithm: "bucket", burst: 7 } }, 3, "blocked"],
   [{ concurrency: 50, names: { mail: RATE } }, 1, "denied"],
 ] as const)("under %j, one free slot gets %i jobs and prefetch is %s", async (limits, count, prefetch) => {

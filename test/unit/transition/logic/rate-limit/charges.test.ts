@@ -21,7 +21,7 @@ describe.each(["queue", "lane", "lane default"])("the rate of a %s", (owner) => 
 
   it.each([
     { rate: WINDOW, gaps: [0, 999, 1, 1500], starts: [4, 0, 4, 4], waits: [1000, 1, 1000, 1000] },
-    { rate: SLIDING, gaps: [0, 1400, 200, 1400], starts: [4, 2, 1, 4], waits: [1001, 101, 151, 1001] },
+    { rate: SLIDING, gaps: [0, 1400, 200, 1400], starts: [4, 4, 0, 4], waits: [1000, 1000, 800, 1000] },
     { rate: BUCKET, gaps: [0, 700, 1000, 9000], starts: [5, 2, 3, 5], waits: [334, 300, 300, 334] },
   ])("$rate starts $starts jobs after gaps of $gaps ms", async ({ rate, gaps, starts, waits }) => {
     const q = await rated(rate, jobsOf("a", 16));
@@ -34,7 +34,7 @@ describe.each(["queue", "lane", "lane default"])("the rate of a %s", (owner) => 
 
   it.each([
     [WINDOW, 1000],
-    [SLIDING, 1667],
+    [SLIDING, 1000],
     [BUCKET, 667],
   ])("%j holds a costly job and those behind it for %i ms", async (rate, dueMs) => {
     const q = await rated(rate);
@@ -86,8 +86,8 @@ describe.each(["queue", "lane", "lane default"])("the rate of a %s", (owner) => 
     q.clock.shift(-3_600_000);
     await q.act("SWEEP", { max_stalled: 3, limit: 100, dead_n: 100, dead_ms: 0, result_ms: 0 });
     await q.claim(1);
-    q.clock.shift(400);
-    expect(await q.claim(1)).toBe("a6");
+    q.clock.shift(1000);
+    expect(await q.claim(1)).toBe(rate === BUCKET ? "a6" : "a5");
   });
 });
 
@@ -115,17 +115,18 @@ it("a job that is too costly for the queue keeps its lane's turn", async () => {
 it.each([
   [WINDOW, 0],
   [{ ...WINDOW, max: 6 }, 2],
-  [{ ...WINDOW, duration: 3000 }, 4],
-  [{ ...WINDOW, algorithm: "bucket" }, 4],
+  [{ ...WINDOW, duration: 3000 }, 0],
+  [{ max: 6, duration: 3000 }, 2],
+  [{ ...WINDOW, algorithm: "bucket", burst: 5 }, 1],
   [null, 7],
 ] as const)("a used-up lane that backs off and gets the rate %j starts %i jobs", async (rate, count) => {
   const q = await claimScene({}, jobsOf("a", 10));
   await q.lane("a").rate(WINDOW);
   await q.claim();
   await q.end("a1", "backOffLane", 5000);
-  expect(await q.wakes(() => q.lane("a").rate(rate))).toBe(count > 0);
+  expect(await q.wakes(() => q.lane("a").rate(rate))).toBe(rate !== WINDOW);
   expect((await q.turn(20)).jobs).toHaveLength(count);
-  expect((await q.lane("a").status()).heldBy === "backoff").toBe(count === 0);
+  expect((await q.lane("a").status()).heldBy === "backoff").toBe(rate === WINDOW);
 });
 
 it("only the earliest cooldown wakes a worker to keep its timer", async () => {
