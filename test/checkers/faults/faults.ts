@@ -101,6 +101,12 @@ export const FAULTS = {
   "a name's rate skips the jobs in lanes": [
     ["transition/logic/rate-limit/name-rate.ts", 'if (pass.lane === "" ||', "if (true ||"],
   ],
+  "a group counts from its first start": [
+    ["transition/store/limits/start-log.ts", "log.lastAt = Math.max(log.lastAt, at);", "log.lastAt = log.openedAt;"],
+  ],
+  "a prefetched job counts from its claim": [
+    ["transition/logic/rate-limit/spare-capacity.ts", "if (charged > 0) rate.lateMs", "if (false) rate.lateMs"],
+  ],
   "errors are stored unencrypted": [
     ["features/payload/stored-texts.ts", 'this.#writer === undefined || text === ""', "true"],
   ],

@@ -62,8 +62,7 @@ async function play(program: ReturnType<typeof programOf>, { testing }: Build, c
   const isAllowed = ({ at }: (typeof starts)[number], before: number) =>
     before < rate.max * (1 + (at - first) / rate.duration);
   check("The rate was exceeded", starts.every(isAllowed));
-  // A sliding window admits less than its maximum while the previous one fades.
-  check("The rate went unused", starts.length >= JOBS_PER_LANE * (rate.algorithm === "sliding" ? 0.45 : 0.9));
+  check("The rate went unused", starts.length >= JOBS_PER_LANE * 0.9);
   check("A lane was starved", new Set(starts.map(({ lane }) => lane)).size === lanes.length);
   check("The doctor has findings", (await testing.checkInvariants(world.connection, "q")).length === 0);
 }

@@ -4,7 +4,7 @@ import type { History } from "../history.ts";
 import { lineOf, type Program } from "../program.ts";
 import { finalScene, replay } from "../scene.ts";
 
-/** A fixed window or a full bucket allows twice `max` within one `duration`. */
+/** Only a full bucket allows twice `max` within one `duration`. */
 export function* limitsHold(program: Program, history: History): Iterable<string> {
   for (const [event, scene] of replay(program, history)) {
     if (event.type !== "permit") continue;
@@ -12,7 +12,8 @@ export function* limitsHold(program: Program, history: History): Iterable<string
       const { concurrency = Number.POSITIVE_INFINITY, rate } = scene.limits(need);
       const got = `${event.job} got a permit of ${lineOf(need)} at ${event.at}`;
       if (scene.held(need) >= concurrency) yield `${got} beyond its concurrency`;
-      if (rate && scene.chargedAfter(need, event.at - rate.duration) + (need.cost ?? 1) > 2 * rate.max)
+      const times = rate?.algorithm === "bucket" ? 2 : 1;
+      if (rate && scene.chargedAfter(need, event.at - rate.duration) + (need.cost ?? 1) > times * rate.max)
         yield `${got} beyond its rate`;
       if (scene.isPaused(need, event.at)) yield `${got} during a pause`;
     }
