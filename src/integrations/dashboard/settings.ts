@@ -12,7 +12,7 @@ import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import type { Fairness } from "../../features/rate-limit/lane-defaults.ts";
 import type { QueueLimits } from "../../features/rate-limit/limits.ts";
 
-export const ALGORITHMS = { window: "Fixed window", sliding: "Sliding window", bucket: "Token bucket" };
+export const ALGORITHMS = { window: "Rolling window", sliding: "Rolling window (sliding)", bucket: "Token bucket" };
 export const ORDERS = { false: "In any order", true: "One at a time, in order" };
 export const FAIRNESS = { jobs: "Job starts", slots: "Running slots" };
 
