@@ -3122,7 +3122,11 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "max_waiting", kind: "integer", min: 0, max: 2147483648, empty: true },
       { name: "fairness", kind: "word", words: ["same", "jobs", "slots"] },
     ],
-    optional: [{ name: "on_dead", kind: "word", words: ["hold", "continue"] }],
+    optional: [
+      { name: "on_dead", kind: "word", words: ["hold", "continue", "same"] },
+      { name: "record_was", kind: "bytes" },
+      { name: "record", kind: "bytes" },
+    ],
     uses: ["gactive", "gcap", "gindex:<part>", "ginherited", "meta", "paused", "rest", "ring", "glimit"],
   },
   GDRAIN: {
@@ -3379,7 +3383,11 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "way", kind: "word", words: ["window", "sliding", "bucket"] },
       { name: "burst", kind: "integer", min: 0, max: 1048576 },
     ],
-    optional: [{ name: "exempt", kind: "word", words: ["exempt"] }],
+    optional: [
+      { name: "exempt", kind: "word", words: ["exempt", "inherit"] },
+      { name: "record_was", kind: "bytes" },
+      { name: "record", kind: "bytes" },
+    ],
     uses: [
       "meta",
       "gexempt",
@@ -4261,9 +4269,12 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "duration", kind: "integer", min: 1, max: 2147483648 },
       { name: "way", kind: "word", words: ["window", "sliding", "bucket"] },
       { name: "burst", kind: "integer", min: 0, max: 1048576 },
-      { name: "part", kind: "word", words: ["both", "concurrency", "rate"] },
+      { name: "part", kind: "word", words: ["both", "concurrency", "rate", "none"] },
     ],
-    optional: [],
+    optional: [
+      { name: "record_was", kind: "bytes" },
+      { name: "record", kind: "bytes" },
+    ],
     uses: ["gbackoff", "active", "meta", "pending", "rate", "rest", "resumed", "ring", "wake"],
   },
   OBLITERATE: {

@@ -213,6 +213,8 @@ export const GDEFAULTS_ARG = {
   maxWaiting: 7,
   fairness: 8,
   onDead: 9,
+  recordWas: 10,
+  record: 11,
 } as const;
 export const GDRAIN_KEY = { lane: 0, ring: 1, base: 2 } as const;
 export const GDRAIN_ARG = { group: 0, budget: 1, parents: 2, offset: 3 } as const;
@@ -227,7 +229,16 @@ export const GORDER_ARG = { group: 0, mode: 1, inherit: 2 } as const;
 export const GPAUSE_KEY = { paused: 0, ring: 1, base: 2 } as const;
 export const GPAUSE_ARG = { group: 0 } as const;
 export const GRATE_KEY = { rate: 0, rest: 1, ring: 2, wake: 3, base: 4 } as const;
-export const GRATE_ARG = { group: 0, max: 1, duration: 2, way: 3, burst: 4, exempt: 5 } as const;
+export const GRATE_ARG = {
+  group: 0,
+  max: 1,
+  duration: 2,
+  way: 3,
+  burst: 4,
+  exempt: 5,
+  recordWas: 6,
+  record: 7,
+} as const;
 export const GREAP_KEY = { active: 0, base: 1 } as const;
 export const GREAP_ARG = { group: 0, limit: 1 } as const;
 export const GREASSIGN_KEY = { row: 0, lane: 1, ring: 2, paused: 3, glimit: 4, gactive: 5, wake: 6, base: 7 } as const;
@@ -288,7 +299,16 @@ export const DRAIN_ARG = { budget: 0, lanes: 1, parents: 2, offset: 3 } as const
 export const HALT_KEY = { halts: 0, base: 1 } as const;
 export const HALT_ARG = { holder: 0, group: 1, tag: 2, halted: 3 } as const;
 export const LIMITS_KEY = { meta: 0, limiter: 1, wake: 2, base: 3 } as const;
-export const LIMITS_ARG = { concurrency: 0, max: 1, duration: 2, way: 3, burst: 4, part: 5 } as const;
+export const LIMITS_ARG = {
+  concurrency: 0,
+  max: 1,
+  duration: 2,
+  way: 3,
+  burst: 4,
+  part: 5,
+  recordWas: 6,
+  record: 7,
+} as const;
 export const OBLITERATE_KEY = { meta: 0, base: 1 } as const;
 export const OBLITERATE_ARG = { force: 0, budget: 1, parents: 2 } as const;
 export const PASTDROP_KEY = { state: 0, base: 1 } as const;

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"0da4618e3c5cb3b8"
+REVISION = b"0a08dc3d37189388"

@@ -16,6 +16,7 @@ import { readLanes } from "../store/lanes/lane.ts";
 import { isExemptionFull, setFlag } from "../store/lanes/lane-defaults.ts";
 import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../store/lanes/lane-settings.ts";
 import { typeCheckBackoffs } from "../store/limits/cooldowns.ts";
+import { hasRecordChanged, RECORD_CHANGED, replaceDeclared } from "../store/limits/declared.ts";
 import { burstOf, changesCounting, RULE } from "../store/limits/rate-arithmetic.ts";
 import {
   convertUsage,
@@ -38,13 +39,14 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (rejection !== "") return s.error(rejection);
 
   const base = keys[GRATE_KEY.base];
+  if (hasRecordChanged(s, base, args, GRATE_ARG.recordWas)) return s.error(RECORD_CHANGED);
   const lane = args[GRATE_ARG.group];
   const before = readLaneRateRule(s, base, lane);
   const burst = burstOf(args, GRATE_ARG.max);
   const isWanted = args[GRATE_ARG.max] !== "0";
   if (isWanted && before[RULE.duration] === false && countRateFields(s, base) >= FIELDS_MAX)
     return s.error(SETTINGS_FULL);
-  const isExempt = args.length > GRATE_ARG.exempt && !isWanted;
+  const isExempt = args.length > GRATE_ARG.exempt && args[GRATE_ARG.exempt] === "exempt" && !isWanted;
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   typeCheckBackoffs(s, base);
   const change = beginChange(s, base);
@@ -61,6 +63,7 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     countRoutedName(s, base, isWanted ? 1 : -1);
   }
   setFlag(s, base, lane, EXEMPT_RATE, isExempt);
+  replaceDeclared(s, base, args, GRATE_ARG.recordWas);
   noteClaimable(change);
   endChange(s, change);
   return 1;

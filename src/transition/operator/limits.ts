@@ -11,6 +11,7 @@ import { checkLimits } from "../check/operator/limits.generated.ts";
 import { LIMITS_ARG, LIMITS_KEY } from "../positions.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { clearBackoff, clearCooldown, typeCheckBackoffs, typeCheckCooldowns } from "../store/limits/cooldowns.ts";
+import { hasRecordChanged, RECORD_CHANGED, replaceDeclared } from "../store/limits/declared.ts";
 import { burstOf, changesCounting, RULE } from "../store/limits/rate-arithmetic.ts";
 import { clearWindowCount, convertUsage, typeCheckRates } from "../store/limits/rates.ts";
 import { clearSetting, clearSettings, readSettings, writeSettings } from "../store/settings.ts";
@@ -38,16 +39,19 @@ export function limits(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const rejection = checkLimits(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const base = keys[LIMITS_KEY.base];
+  if (hasRecordChanged(s, base, args, LIMITS_ARG.recordWas)) return s.error(RECORD_CHANGED);
   const change = beginChange(s, base);
   typeCheckCooldowns(s, base);
   typeCheckBackoffs(s, base);
   typeCheckRates(s, base);
   typeCheckLeases(s, base);
-  if (args[LIMITS_ARG.part] !== "rate") {
+  const part = args[LIMITS_ARG.part];
+  if (part === "both" || part === "concurrency") {
     clearSetting(s, base, "concurrency");
     if (args[LIMITS_ARG.concurrency] !== "0") writeSettings(s, base, ["concurrency", args[LIMITS_ARG.concurrency]]);
   }
-  if (args[LIMITS_ARG.part] !== "concurrency") setRate(s, base, args);
+  if (part === "both" || part === "rate") setRate(s, base, args);
+  replaceDeclared(s, base, args, LIMITS_ARG.recordWas);
   noteClaimable(change);
   endChange(s, change);
   return 1;

@@ -13,13 +13,13 @@ beforeAll(async () => {
   old = await releasedBuild(LATEST_RELEASE);
 }, BUILD_MS_MAX);
 
-const rate = { max: 8, duration: 2000 };
+const rate = { max: 8, duration: 4000 };
 const LIMITS = { queue: { rate }, lane: { lanes: { rate } }, name: { names: { sms: rate } }, limiter: {} };
 
 /** A start is timed in its handler, a little after the server has counted it. */
-const LATENCY_MS = 400;
+const LATENCY_MS = 600;
 
-/** One job opens a window, and a backlog arrives just before its end. Returns the most starts in a duration. */
+/** One job opens a window, and a backlog arrives in its course. Returns the most starts in a duration. */
 async function play(connection: string, owner: keyof typeof LIMITS, phases: readonly Build[][]): Promise<number> {
   const queue = new current.api.Queue(owner, { connection });
   onTestFinished(() => queue.close());
@@ -49,7 +49,7 @@ async function play(connection: string, owner: keyof typeof LIMITS, phases: read
   const [first, second] = phases;
   const closers = await Promise.all(first.map(startWorker));
   await add(1);
-  await sleep(0.6 * rate.duration);
+  await sleep(0.25 * rate.duration);
   await add(rate.max - 1);
   await Promise.all(closers.map((close) => close()));
   await Promise.all(second.map(startWorker));

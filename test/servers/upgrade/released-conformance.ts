@@ -62,6 +62,16 @@ function withReleasedKeyErrors(scenario: Scenario, oldCommands: typeof VERBS): S
   return { ...scenario, run };
 }
 
+/** These expect a fixed or estimated window, or that a change of algorithm resets a rate's usage. */
+const BEFORE_ROLLING_RATES = new Set([
+  "default_rate",
+  "limits_cost_time",
+  "numbers_round_arguments",
+  "ptake_cost",
+  "ptake_large_quota",
+  "turn_move_refund",
+]);
+
 /** Returns the failures, the names of the scenarios that passed, and the commands and errors that none exercised. */
 export async function runReleasedScenarios() {
   const old = await releasedBuild(LATEST_RELEASE);
@@ -75,7 +85,7 @@ export async function runReleasedScenarios() {
   const port = new EnginePort({ engine, advance: (ms) => ports.clock.advance(ms) });
   const options = { queue: "conformance", exercised: nothingExercised() };
   const verdicts: (Runner.Verdict & { name: string })[] = [];
-  for (const scenario of SCENARIOS) {
+  for (const scenario of SCENARIOS.filter(({ name }) => !BEFORE_ROLLING_RATES.has(name))) {
     const adapters = [withCurrentBounds, allowingNewArguments, withReleasedKeyErrors];
     const adapted = adapters.reduce((result, adapt) => adapt(result, oldCommands), scenario);
     const verdict = await runScenario(port, adapted, options);

@@ -70,7 +70,10 @@ async function run(program: Program, stage: Stage, check: Check): Promise<void> 
   const name = `${stage.prefix}q`;
   const queue = stage.closing(new api.Queue(name, { connection: engine, logger: SILENT }));
   if (owner === "lane") for (const lane of ["a", "b"]) await queue.lane(lane).rate(rate);
-  else await queue.setLimits({ queue: { rate }, lanes: { lanes: { rate } }, name: { names: { sms: rate } }, limiter: {} }[owner]);
+  else
+    await queue.setLimits(
+      { queue: { rate }, lanes: { lanes: { rate } }, name: { names: { sms: rate } }, limiter: {} }[owner],
+    );
 
   const starts = new Map<string, Start>();
   const unfinished = new Set<number>();
@@ -104,17 +107,23 @@ async function run(program: Program, stage: Stage, check: Check): Promise<void> 
   await stage.inTurn(program.bursts, async (burst) => {
     const jobs = Array.from({ length: burst.count }, (_, at) => {
       unfinished.add(++added);
-      const opts = { lane: lanes[at % lanes.length], attempts: 9, backoff: "5ms", ...(burst.cost > 1 && { cost: burst.cost }) };
+      const opts = {
+        lane: lanes[at % lanes.length],
+        attempts: 9,
+        backoff: "5ms",
+        ...(burst.cost > 1 && { cost: burst.cost }),
+      };
       return { name: "sms", data: { ...burst, number: added }, opts };
     });
     await queue.addBulk(jobs);
-    if (burst.trouble === "crash") fleet.at(-1)?.process.crashAfter(burst.crashCalls, () => void fleet.push(startWorker()));
+    if (burst.trouble === "crash")
+      fleet.at(-1)?.process.crashAfter(burst.crashCalls, () => void fleet.push(startWorker()));
     if (burst.trouble !== "halt") return;
     const doomed = { name: "sms", data: { runMs: 0, cost: 1 }, opts: { lane: lanes[0], tags: ["doomed"] } };
     await queue.addBulk([doomed, doomed]);
     await queue.cancelJobs({ tag: "doomed" });
   });
-  for (const until = now() + target.patienceMs; unfinished.size > 0 && now() < until; ) await sleep(target.unitMs);
+  for (const until = now() + target.patienceMs; unfinished.size > 0 && now() < until;) await sleep(target.unitMs);
 
   const peak = peakOf([...starts.values()], program.duration);
   check("The rate was exceeded", peak <= rate.max, `${peak} units started within one duration`);

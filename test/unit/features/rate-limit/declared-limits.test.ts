@@ -46,12 +46,14 @@ it.each<LimitsChange>([
   { concurrency: null, fairness: "jobs", lanes: null, names: { gone: null } },
   { lanes: { ordered: true } },
   { lanes: { ordered: false } },
-])("neither writes nor warns after the deploy script: %#", async (limits) => {
+])("neither changes a limit nor warns after the deploy script: %#", async (limits) => {
   const { world, mail, queue, start } = setUp(limits);
   await queue.setLimits(mail.limits);
   const act = vi.spyOn(world.connection, "act");
   await start().waitUntilReady();
-  expect(act.mock.calls.filter(([command]) => /^(?:LIMITS|GDEFAULTS|GRATE)$/.test(command))).toEqual([]);
+  const writes = act.mock.calls.filter(([command]) => /^(?:LIMITS|GDEFAULTS|GRATE)$/.test(command));
+  // With the part `none`, LIMITS stores only the record.
+  expect(writes.filter(([, , args]) => !args.includes("none"))).toEqual([]);
   expect(world.logger.messages("warn")).toEqual([]);
 });
 
@@ -80,7 +82,7 @@ it("keeps lanes ordered when a definition removes their limits", async () => {
   await queue.setLimits(mail.limits);
   expect((await queue.limits()).lanes).toEqual({ ordered: true });
   await start().waitUntilReady();
-  expect(world.logger.messages("warn")).toEqual([]);
+  expect(world.logger.messages("warn")).toEqual([expect.stringContaining('declares: "lanes.ordered" is true.')]);
 });
 
 it("runs a lane in the declared order, through a delay and a retry", async () => {

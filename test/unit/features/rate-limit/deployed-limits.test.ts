@@ -164,6 +164,58 @@ it("a limit that was set by hand outlasts its deletion from the definition", asy
   expect(await settled()).toBe(1);
 });
 
+it.each([FIRST, SECOND])(
+  "of two releases that start at once, the limits of the one that stays remain: %#",
+  async (kept) => {
+    const { world, queue, deploy, settled } = setUp();
+    const [, canary] = await Promise.all([deploy(kept), deploy(kept === FIRST ? SECOND : FIRST)]);
+    await canary.close();
+    await settled();
+    await world.queue("other").setLimits(kept);
+    expect(await queue.limits()).toEqual(await world.queue("other").limits());
+  },
+);
+
+it.each(["LIMITS", "GDEFAULTS", "GRATE"] as const)(
+  "a worker that stops at its %s leaves no limit that a rollback misses",
+  async (command) => {
+    const { world, queue, deploy } = setUp();
+    world.faults.rejectNext({ command, code: "permission" });
+    await expect((await deploy(FIRST)).waitUntilReady()).rejects.toMatchObject({ code: "permission" });
+    await deploy({});
+    expect(await queue.limits()).toEqual(await world.queue("other").limits());
+  },
+);
+
+it("a worker names the stored limits that nobody declares, but not those of another release", async () => {
+  const { queue, deploy, warnings } = setUp();
+  await deploy({ maxWaiting: 5 });
+  await queue.setLimits({ concurrency: 1, names: { send: hourly(2) } });
+  await deploy({});
+  const limits = '"concurrency" is 1; "names.send" is 2 per 3600000 ms (window).';
+  expect(warnings()).toEqual([expect.stringContaining(`no definition declares: ${limits}`)]);
+});
+
+it("a definition without limits names those of an earlier one, once its last worker has gone", async () => {
+  const { world, queue, deploy, warnings } = setUp();
+  const old = await deploy({ concurrency: 9, maxWaiting: 5 });
+  await queue.setLimits({ maxWaiting: null });
+  await deploy(undefined);
+  await world.advance("11m");
+  expect(warnings()).toEqual([]);
+  await old.close();
+  await world.advance("21m");
+  expect(warnings()).toEqual([expect.stringContaining('no running worker declares: "concurrency" is 9. To remove')]);
+});
+
+it("a definition without limits says nothing of those that a deploy script has set", async () => {
+  const { world, queue, deploy, warnings } = setUp();
+  await queue.setLimits({ concurrency: 1 });
+  await deploy(undefined);
+  await world.advance("11m");
+  expect(warnings()).toEqual([]);
+});
+
 it("old workers do not undo a deploy script that has run ahead of the new ones", async () => {
   const { queue, deploy, settled } = setUp();
   await deploy({ concurrency: 9 });

@@ -33,7 +33,8 @@ async function ratedClaims(owner: string, first: Rate): Promise<Rated> {
     writeUsage(at, level, before) {
       const lane = owner === "lane" ? "a" : "";
       const usage = [`a${lane}`, q.clock.now() + at, `l${lane}`, level];
-      if (owner !== "lane default") return write(q, "rate", before === undefined ? usage : [...usage, `p${lane}`, before]);
+      if (owner !== "lane default")
+        return write(q, "rate", before === undefined ? usage : [...usage, `p${lane}`, before]);
       const counting = `${String(first.duration)}${first.algorithm === "sliding" ? "/0" : ""}`;
       return write(q, "g:a:usage", [...usage, "p", before ?? 0, "c", counting]);
     },
@@ -46,7 +47,10 @@ function ratedCalls(first: Rate): Rated {
   let current = first;
   return {
     q,
-    change: (rate) => Promise.resolve((current = rate)),
+    change(rate) {
+      current = rate;
+      return Promise.resolve();
+    },
     async start(ms, count = 20) {
       q.clock.shift(ms);
       const rate = [current.max, Number(current.duration), current.algorithm ?? "window", 0];
