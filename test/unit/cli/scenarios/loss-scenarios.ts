@@ -74,7 +74,7 @@ export const LOSSES: Scenario[] = [
       const id = await add("old", options);
       await add("new", options);
       down.clear();
-      await follow(await cli("retry", "--all", "--yes"), "explain");
+      await follow(await cli("retry", "--all"), "explain");
       await cli("retry", id);
       expect(ledger).toEqual(["new"]);
       await cli("retry", id, "--force");
