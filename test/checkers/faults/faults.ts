@@ -91,11 +91,10 @@ export const FAULTS = {
     ["transition/logic/finish/stored-age.ts", "if (!isStored) return NOT_STORED;", "return NOT_STORED;"],
   ],
   "a new time zone restarts a schedule": [
-    [
-      "features/scheduler/schedule-change.ts",
-      "!hasSameLocalTimes(old.rule, recurrence.rule)",
-      "JSON.stringify(old.rule) !== JSON.stringify(recurrence.rule)",
-    ],
+    ["features/scheduler/schedule-change.ts", "return afterMove(stored, plan, before)", "return undefined"],
+  ],
+  "a new time of day restarts a schedule": [
+    ["features/scheduler/schedule-change.ts", "return isRetimed ?", "return false ?"],
   ],
   "a bulk cancellation halts nothing": [["features/search/halt-matches.ts", "if (!isHalting(filter))", "if (true)"]],
   "a name's rate skips the jobs in lanes": [
