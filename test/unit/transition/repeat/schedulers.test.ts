@@ -246,13 +246,17 @@ it("skips add up, and a placeholder is neither counted nor announced", async () 
   expect(await record()).toMatchObject({ skipped: "7", skip_slot: "12", skip_why: "hand" });
 });
 
-it("a full lane refuses a manual run, and skips an occurrence", async () => {
+it("a full lane refuses a manual run, and skips an occurrence only after an unfinished one", async () => {
   await q.act("GCAP", { group: "acme", cap: 1 });
   await q.add(B, "g", "acme");
   await upsert(START, "group", "acme");
   await expect(q.act("FIRENOW", { name: "sync", id: A })).rejects.toThrow("no room in lane acme");
+  await q.command("HSET", "repeat:sync", "last", B);
   expect(await q.act("FIRE", { name: "sync", id: A, due_at: START })).toBe(2);
   expect(await record()).toMatchObject({ skip_why: "backlog" });
+  await q.command("HDEL", "repeat:sync", "last");
+  await q.command("ZADD", "repeat", String(START), "sync");
+  expect(await q.act("FIRE", { name: "sync", id: A, due_at: START })).toBe(1);
 });
 
 it("a deduplicated occurrence uses up no limit, and is not the last job", async () => {
