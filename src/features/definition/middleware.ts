@@ -6,6 +6,7 @@
  */
 
 import { EchoMQError } from "../../protocol/errors.ts";
+import type { JudgesErrors } from "../retry/stopped-program.ts";
 import type { Ending } from "../steps/defining.ts";
 import type { WorkerJob } from "../worker/attempt/worker-job.ts";
 import type { Context } from "../worker/handler/context.ts";
@@ -68,7 +69,7 @@ const RESERVED: ReadonlySet<string> = new Set(["token", "signal", "children", "s
 /** Calls the middleware in order, and then `run`. Resolves to how the run ends, like `run`. Never rejects. */
 export async function runMiddleware(use: readonly AnyMiddleware[], wrapped: WrappedRun): Promise<Ending | undefined> {
   const [middleware, ...others] = use;
-  if (middleware === undefined) return await wrapped.run();
+  if (middleware === undefined) return await judged(wrapped.context, await wrapped.run());
   let inner: Promise<Ending | undefined> | undefined;
   let rejection: { readonly error: unknown } | undefined;
   let hasEnded = false;
@@ -92,6 +93,12 @@ export async function runMiddleware(use: readonly AnyMiddleware[], wrapped: Wrap
     hasEnded = true;
   }
   return await (inner ?? { error: invalidMiddleware("returned without calling next") });
+}
+
+/** A program that the worker's stop signal has ended is no failure for middleware either. */
+async function judged(context: object, ending: Ending | undefined): Promise<Ending | undefined> {
+  const error = ending !== undefined && "error" in ending && (context as JudgesErrors).judgeError?.(ending.error);
+  return error instanceof Promise ? { error: await error } : ending;
 }
 
 function runEndOf(context: Context & Partial<DecidesEnding>, ending: Ending | undefined): RunEnd {

@@ -32,6 +32,16 @@ export async function requeueIfClosing(error: unknown, clock: Clock, isClosing: 
   return isClosing() ? new RequeueError("requeued because the worker's stop signal has ended its program") : error;
 }
 
+/** A handler's context. One from a unit test or another release may lack the method. */
+export interface JudgesErrors {
+  judgeError?(error: unknown): Promise<unknown> | undefined;
+}
+
+/** Returns a rejection handler that throws what this context makes of the error. */
+export function rethrowJudged(context: JudgesErrors | undefined): (error: unknown) => Promise<never> {
+  return (error) => context?.judgeError?.(error)?.then((judged) => Promise.reject(judged)) ?? Promise.reject(error);
+}
+
 function namesStopSignal(error: unknown): boolean {
   const texts = [memberOf(error, "signal"), memberOf(error, "message")];
   return (

@@ -6,6 +6,7 @@ import { captureContext } from "../../../core/engine/context-ports.ts";
 import { isThenable } from "../../../core/support/thenable.ts";
 import { unlessThrown } from "../../../core/support/unless-thrown.ts";
 import type { RunSpan, TracedRunEnd } from "../../job/telemetry.ts";
+import { isStoppedProgram, rethrowJudged } from "../../retry/stopped-program.ts";
 import type { Attempt, AttemptSpan } from "../attempt/attempt.ts";
 import { controlOfThrown, type Ending } from "../settlement/decide-settlement.ts";
 import { decidedEnding } from "../settlement/decided-ending.ts";
@@ -40,13 +41,20 @@ export function tracedRun(begin: () => RunSpan | undefined, handler: () => unkno
     // Convert thenables once, so that `then` is not called twice.
     if (isThenable(result) && !(result instanceof Promise)) result = Promise.resolve(result);
   } catch (error) {
-    threw(error);
-    if (!hasBegun) return handler();
-    throw error;
+    if (hasBegun && isStoppedProgram(error)) result = Promise.reject(error);
+    else {
+      threw(error);
+      if (!hasBegun) return handler();
+      throw error;
+    }
   }
-  if (result instanceof Promise) result.then(returned, threw);
-  else returned();
-  return result;
+  if (!(result instanceof Promise)) {
+    returned();
+    return result;
+  }
+  const judged = result.catch(rethrowJudged(attempt.run.context));
+  judged.then(returned, threw);
+  return judged;
 }
 
 function spanEndOf(attempt: Attempt, ending: Ending): TracedRunEnd {

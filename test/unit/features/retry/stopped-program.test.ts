@@ -3,8 +3,17 @@
 import { describe, expect, it } from "vitest";
 import { isStoppedProgram } from "../../../../src/features/retry/stopped-program.ts";
 import type { Handler } from "../../../../src/features/worker/handler/handler-types.ts";
-import { snooze, UnrecoverableError } from "../../../../src/index.ts";
+import {
+  BatchWorker,
+  defineQueue,
+  isFailure,
+  type Middleware,
+  snooze,
+  type Telemetry,
+  UnrecoverableError,
+} from "../../../../src/index.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
+import { openWorld } from "../../../support/worlds/test-world.ts";
 import { VirtualWorld } from "../../../support/worlds/virtual-world.ts";
 import { sandboxedWorker } from "../../runtime/sandbox/simulated-sandboxes.ts";
 
@@ -78,5 +87,52 @@ describe.each(Object.entries(HANDLERS))("the job of %s", (_, handlerOf) => {
     await world.advance(closesAt);
     await Promise.all([worker.close(), world.advance(5000)]);
     expect(await queue.getJob(id)).toMatchObject(expected);
+  });
+});
+
+describe("a requeue that follows the program's end by a moment", () => {
+  const videos = defineQueue("videos", { jobs: { encode: {} } });
+  const encode = () => Promise.reject(TERMINATED);
+  const encodeSync = () => {
+    throw TERMINATED;
+  };
+
+  async function shutDown(world: ReturnType<typeof openWorld>, worker: { close(): Promise<void> }) {
+    const { id } = await world.queue(videos).add("encode", {}, { attempts: 1 });
+    await world.clock.advance(100);
+    await Promise.all([worker.close(), world.clock.advance(1000)]);
+    expect(await world.queue(videos).getJob(id)).toMatchObject({ state: "pending", failures: 0 });
+    return id;
+  }
+
+  it("is no failure for middleware", async () => {
+    const world = openWorld();
+    const failures: boolean[] = [];
+    const observe: Middleware = (_job, _context, next) =>
+      next().catch((error: unknown) => {
+        failures.push(isFailure(error));
+        throw error;
+      });
+    await shutDown(world, world.worker(videos, videos.handlers({ encode }, { use: [observe] })));
+    expect(failures).toEqual([false]);
+  });
+
+  it.each([encode, encodeSync])("is no failure for the span of %o", async (handler) => {
+    const world = openWorld();
+    const spans: string[] = [];
+    const telemetry: Telemetry = {
+      beginAdd: () => undefined,
+      beginRun: () => ({ run: (run) => run(), end: ({ outcome }) => void spans.push(outcome) }),
+    };
+    await shutDown(world, world.worker(videos, handler, { telemetry }));
+    expect(spans).toEqual(["put-off"]);
+  });
+
+  it("is reported to onBatch", async () => {
+    const world = openWorld();
+    const reports: unknown[] = [];
+    const options = { connection: world.connection, maxSize: 1, onBatch: (report: unknown) => reports.push(report) };
+    const id = await shutDown(world, new BatchWorker(videos, encode, options));
+    expect(reports).toMatchObject([{ delayed: [id] }]);
   });
 });
