@@ -39,7 +39,10 @@ export interface JudgesErrors {
 
 /** Returns a rejection handler that throws what this context makes of the error. */
 export function rethrowJudged(context: JudgesErrors | undefined): (error: unknown) => Promise<never> {
-  return (error) => context?.judgeError?.(error)?.then((judged) => Promise.reject(judged)) ?? Promise.reject(error);
+  return async (error) => {
+    const judged = context?.judgeError?.(error);
+    throw judged === undefined ? error : await judged;
+  };
 }
 
 function namesStopSignal(error: unknown): boolean {

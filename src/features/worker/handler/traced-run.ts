@@ -41,7 +41,7 @@ export function tracedRun(begin: () => RunSpan | undefined, handler: () => unkno
     // Convert thenables once, so that `then` is not called twice.
     if (isThenable(result) && !(result instanceof Promise)) result = Promise.resolve(result);
   } catch (error) {
-    if (hasBegun && isStoppedProgram(error)) result = Promise.reject(error);
+    if (hasBegun && isStoppedProgram(error)) result = rethrowJudged(attempt.run.context)(error);
     else {
       threw(error);
       if (!hasBegun) return handler();

@@ -387,7 +387,7 @@ describe("waits", () => {
   it.each(["queue", "lane"] as const)("a rate limit of the %s is a problem beyond a day", async (scope) => {
     const { add, advance, codes, only, start, follow } = problemFixture();
     const delays = [23 * HOUR_MS, 100 * HOUR_MS];
-    start({ call: () => delays.length > 0 && Promise.reject(new RateLimitError(delays.shift()!, { scope })) });
+    start({ call: () => delays.length > 0 && Promise.reject(new RateLimitError(delays.shift(), { scope })) });
     await add(2, "call", inLane);
     await advance("20m");
     expect(await codes()).toEqual([]);

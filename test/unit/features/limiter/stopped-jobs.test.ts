@@ -76,7 +76,7 @@ it("a batch's call keeps its permit while any of its jobs runs", async () => {
   const queue = world.queue("a");
   const [first] = await queue.addBulk([1, 2].map((data) => ({ name: "call", data })));
   const pause = (ms: number) => new Promise<void>((resolve) => world.clock.after(ms, resolve));
-  await using _worker = new BatchWorker(
+  const worker = new BatchWorker(
     "a",
     (_, context) => Promise.race([limiter.run(context, () => pause(HOUR_MS)), pause(20_000)]),
     { connection: world.connection, maxSize: 2, stopGrace: 0 },
@@ -87,6 +87,7 @@ it("a batch's call keeps its permit while any of its jobs runs", async () => {
   expect(await limiter.status()).toMatchObject({ held: 1 });
   await world.clock.advance("2s");
   expect(await limiter.status()).toMatchObject({ held: 0 });
+  await worker.close();
 });
 
 it("the retry of a step waits for the call that its timeout has left behind", async () => {
