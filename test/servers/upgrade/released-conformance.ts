@@ -7,6 +7,7 @@ import type { Scenario } from "../../../conformance/scenario.ts";
 import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { VERBS, type VerbShape } from "../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
+import { namesOnlyNewFields } from "./doctor.ts";
 import { LATEST_RELEASE, releasedBuild } from "./release.ts";
 import { closing } from "./resources.ts";
 
@@ -72,6 +73,9 @@ const BEFORE_ROLLING_RATES = new Set([
   "turn_move_refund",
 ]);
 
+/** These expect that a job which has started keeps its ID when it is replaced. */
+const BEFORE_NEW_IDS = new Set(["dedup_replace", "dedup_replace_lapsed"]);
+
 /** Returns the failures, the names of the scenarios that passed, and the commands and errors that none exercised. */
 export async function runReleasedScenarios() {
   const old = await releasedBuild(LATEST_RELEASE);
@@ -85,11 +89,13 @@ export async function runReleasedScenarios() {
   const port = new EnginePort({ engine, advance: (ms) => ports.clock.advance(ms) });
   const options = { queue: "conformance", exercised: nothingExercised() };
   const verdicts: (Runner.Verdict & { name: string })[] = [];
-  for (const scenario of SCENARIOS.filter(({ name }) => !BEFORE_ROLLING_RATES.has(name))) {
+  for (const scenario of SCENARIOS.filter(({ name }) => !BEFORE_ROLLING_RATES.has(name) && !BEFORE_NEW_IDS.has(name))) {
     const adapters = [withCurrentBounds, allowingNewArguments, withReleasedKeyErrors];
     const adapted = adapters.reduce((result, adapt) => adapt(result, oldCommands), scenario);
     const verdict = await runScenario(port, adapted, options);
-    verdicts.push({ name: scenario.name, ...verdict });
+    // The doctor runs once a scenario has passed, and its findings are separated by semicolons.
+    const isAboutNewFields = verdict.kind === "fail" && verdict.why.split("; ").every(namesOnlyNewFields);
+    verdicts.push({ name: scenario.name, ...(isAboutNewFields ? { kind: "ok" } : verdict) });
   }
   return {
     failures: verdicts.filter(({ kind }) => kind === "fail"),

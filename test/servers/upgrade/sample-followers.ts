@@ -2,6 +2,7 @@
 
 import { expect } from "vitest";
 import type { Handler } from "../../../src/index.ts";
+import { expectNoDamage } from "./doctor.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 import { KEPT, withoutStackTraces } from "./sample-workflows.ts";
@@ -32,7 +33,7 @@ export function writeFollowers(build: Build, connection: string): Promise<void> 
     const holder = await queue.add("save", "holder", LATEST);
     await expect.poll(() => queue.getState(holder.id), PATIENCE).toBe("scheduled");
     await worker.close();
-    await queue.retry(retried.id);
+    await queue.retry(retried.id, { force: true });
     await queue.add("save", "newest", LATEST);
     expect(await queue.getJobCounts("scheduled")).toEqual({ scheduled: 3 });
     await queue.close();
@@ -49,5 +50,5 @@ export async function expectFollowersRunInOrder(build: Build, connection: string
   await expect.poll(() => queue.getJobCounts("completed"), PATIENCE).toEqual({ completed: 3 });
   await worker.close();
   expect(indexed).toEqual(["holder holder", "retried retried", "newer still newer still"]);
-  expect((await queue.doctor()).findings).toEqual([]);
+  await expectNoDamage(queue, { connection });
 }

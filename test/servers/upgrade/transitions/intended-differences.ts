@@ -74,10 +74,27 @@ function readsRollingUsage({ command, lastSeen }: Difference): boolean {
   );
 }
 
+/** Whether new data has met a job that had started, so that the release has reused its ID. */
+function replacesStartedJob({ args, command, stored, lastSeen }: Difference): boolean {
+  const modeOf = (key: string, fields: Entries) => (/:(?:repeat|cron):/.test(key) ? Object.values(fields) : []);
+  const values = command.startsWith("FIRE") ? [...lastSeen].flatMap(([key, fields]) => modeOf(key, fields)) : args;
+  return (
+    ["replace", "debounce", "latest", "follow"].some((mode) => values.includes(mode)) &&
+    stored.some(
+      ({ name, before, released }) =>
+        /^job:\w+$/.test(name) &&
+        before["dedup"] !== undefined &&
+        before["attempts"] !== "0" &&
+        released["deferred"] === before["attempts"],
+    )
+  );
+}
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
   "A window is rolling, and a rate's usage carries over": (call) => writesRollingUsage(call) || readsRollingUsage(call),
+  "New data for a job that has started gets a new ID": replacesStartedJob,
   "The output of an unfinished job does not expire after a year": ({ outcomes, stored }) =>
     outcomes.length === 0 && stored.every(outlastsRelease),
   "A full backlog does not skip the occurrence of a scheduler whose jobs have finished": (difference) =>
@@ -91,6 +108,9 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
 export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }[] = [
   // One entry per kind of data, below a comment that names it.
+  // Which job has the newest data of a deduplication ID, and the end of a provider's wait.
+  { key: /^job:\w+$/, field: /^(?:newer|ahead|pointer|not_before)$/ },
+  { key: /^de:%nw:/, field: /^0$/ },
   // The cause of a clean-up that the server begins.
   { key: /^job:\w+:steps$/, field: /^w:dying$/ },
   // The retention under which a job has ended, and how far trims have read.

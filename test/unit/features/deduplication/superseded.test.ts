@@ -300,6 +300,14 @@ it.for<[string, JobOptions]>([
   expect(await names()).toEqual([]);
 });
 
+it("no name is left of a dead job that a count deletes", async () => {
+  const { start, add, names } = setup();
+  start();
+  await add("old", { ...REPLACE, removeOnFail: 1 });
+  await add("old", { removeOnFail: 1 });
+  expect(await names()).toEqual([]);
+});
+
 it.for([{}, { keepResult: "1s" }])("no name is left of a kept completion: %j", async (options) => {
   const { start, add, names } = setup();
   start();
