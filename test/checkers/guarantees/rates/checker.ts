@@ -23,7 +23,7 @@ function programOf(seed: number, { isVirtual }: Target) {
   const { int, chance, oneOf, times } = new Draw(seed, 1);
   // A trickle that is far below its rate is prefetched, until a burst of quick jobs uses up the rest.
   const isPrefetching = isVirtual && seed % 4 === 0;
-  const max = isPrefetching ? int(300, 400) : oneOf(1, 3, 20, 40);
+  const max = isPrefetching ? int(600, 700) : oneOf(1, 3, 20, 40);
   const duration = isVirtual ? 1000 : 300;
   const burst = (afterMs: number, count: number, runMs: number) => ({
     afterMs,
@@ -41,9 +41,9 @@ function programOf(seed: number, { isVirtual }: Target) {
     duration,
     lanes: isPrefetching ? [undefined] : oneOf([undefined], ["a"], ["a", "b", undefined]),
     workers: isPrefetching ? 1 : int(1, 3),
-    concurrency: isPrefetching ? 1 : int(1, 10),
+    concurrency: isPrefetching ? 5 : int(1, 10),
     bursts: isPrefetching
-      ? [{ ...burst(0, 30, 0), runMs: oneOf(20, 30), trouble: "none" }, burst(0, 3 * max, 0)]
+      ? [{ ...burst(0, int(120, 150), 15), trouble: "none" }, burst(800, max, 0)]
       : [burst(0, 1, 1), ...times(2, 3, () => burst(int(0, duration), int(1, max + 2), oneOf(0, 6, 30)))],
   } as const;
 }
@@ -94,7 +94,7 @@ async function run(program: Program, stage: Stage, check: Check): Promise<void> 
       const from = now() - (target.isVirtual ? 0 : 1);
       const noteCall = () => void starts.set(`${job.id} ${job.token}`, { subject: "", from, to: now(), cost });
       await (owner === "limiter" ? limiter.run(context, noteCall, { cost }) : noteClaim(job, cost));
-      if (runMs > 0) await sleep(runMs);
+      if (runMs > 0) await sleep(runMs + (number % 7));
       if (failsOnce && job.attempt === 1) throw new Error("The first attempt fails");
       unfinished.delete(number);
     };
