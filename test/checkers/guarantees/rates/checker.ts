@@ -80,7 +80,7 @@ async function run(program: Program, stage: Stage, check: Check): Promise<void> 
   const noteClaim = async ({ id, lane, token }: Api.WorkerJob, cost: number) => {
     const subject = owner === "lane" || owner === "lanes" ? lane : "";
     // In real time, only the server's clock is exact.
-    const at = target.isVirtual ? now() : (await queue.getJob(id))?.startedAt;
+    const at = target.isVirtual ? now() : (await queue.getJob(id))?.startedAt?.getTime();
     const key = `${id} ${target.isVirtual ? token : at}`;
     if (subject !== undefined && at !== undefined) starts.set(key, { subject, from: at, to: at, cost });
   };
@@ -128,7 +128,7 @@ async function run(program: Program, stage: Stage, check: Check): Promise<void> 
   const peak = peakOf([...starts.values()], program.duration);
   check("The rate was exceeded", peak <= rate.max, `${peak} units started within one duration`);
   check("Jobs never ran", unfinished.size === 0);
-  check("No start was seen", starts.size > 0 || lanes[0] === undefined);
+  check("No start was seen", peak > 0 || lanes[0] === undefined);
   for (const { process } of fleet) process.heal();
   for (const { process, worker } of fleet) {
     // The calls of a crashed process never return.

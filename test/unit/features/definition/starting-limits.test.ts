@@ -57,7 +57,7 @@ it.each<[LimitsChange, LimitsChange, LimitsChange, string]>([
 it.each<[LimitsChange, LimitsChange]>([
   [{ rate: { max: 7, duration: "3s" } }, { rate: RATE }],
   [{ rate: BUCKET }, { rate: { ...BUCKET, burst: 7 } }],
-  [{ fairness: "jobs", rate: null, lanes: null }, { concurrency: 8 }],
+  [{ fairness: "jobs", rate: null, lanes: null, concurrency: 8 }, { concurrency: 8 }],
 ])("declared %j agrees with the stored %j, so a worker needs no right to write", async (limits, stored) => {
   const { world, start } = await setup(limits, stored);
   failCalls(world.connection, "act", { error: new EchoMQError("permission", "NOPERM") });

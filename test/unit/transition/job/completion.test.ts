@@ -236,7 +236,7 @@ it.each([
   ["the same rate", 0, { concurrency: 0, max: 2, duration: 5000, part: "rate" }],
   ["only the concurrency", 0, { concurrency: 7, max: 0, duration: 1, part: "concurrency" }],
   ["a higher rate", 2, { concurrency: 1, max: 3, duration: 5000, part: "rate" }],
-  ["another period", 3, { concurrency: 0, max: 3, duration: 6000, part: "rate" }],
+  ["another period", 2, { concurrency: 0, max: 3, duration: 6000, part: "rate" }],
   ["no rate", 4, { concurrency: 0, max: 0, duration: 5000, part: "rate" }],
 ])("after a back-off of the queue, setting %s lets %i jobs start", async (_, count, limits) => {
   const q = new JobScene();

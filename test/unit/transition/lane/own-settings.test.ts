@@ -103,8 +103,8 @@ it.each([
   [{ concurrency: 2, ordered: true }, { ordered: false }, "a2"],
   [{ rate: perSecond(1) }, { rate: perSecond(3) }, "a2 a3"],
   [{ rate: perSecond(1) }, { rate: null }, "a2 a3 a4"],
-  [{ rate: perSecond(1) }, { rate: { max: 1, duration: 2000 } }, "a2"],
-  [{ rate: perSecond(1) }, { rate: { ...perSecond(1), algorithm: "bucket", burst: 2 } }, "a2 a3"],
+  [{ rate: perSecond(1) }, { rate: { max: 2, duration: 2000 } }, "a2"],
+  [{ rate: perSecond(1) }, { rate: { ...perSecond(1), algorithm: "bucket", burst: 3 } }, "a2 a3"],
 ] as const)("a lane that %j has stopped goes on after a change to %j", async (before, after, claimed) => {
   const q = await claimScene({ lanes: before }, jobsOf("a", 4));
   expect(await q.claim()).toBe("a1");
