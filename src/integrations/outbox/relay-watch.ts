@@ -8,6 +8,8 @@ export interface RelayWatch {
   readonly idle: Pick<Clock, "after">;
   /** Times the wait of a relay that still has rows to send, after an error or behind a full backlog. */
   readonly unfinished: Pick<Clock, "after">;
+  /** Times the wait for a SQLite transaction of the application, which ends in real time. */
+  readonly locked: Pick<Clock, "after">;
   /** Gets each read of the table with the sending that follows, which takes real time. */
   onRound(round: Promise<unknown>): void;
 }

@@ -103,13 +103,13 @@ export class RelayCore implements AsyncDisposable {
     assertKnownOptions(options, OPTIONS);
     const { clock } = lease.engine.ports;
     const logger = checkedLogger(options?.logger, lease.engine.ports.logger);
-    this.#store = openStore(options?.database, schemaPrefix(options?.databaseSchema), clock);
+    this.#watch = (lease.engine.ports as RelayPorts).relayWatch;
+    this.#store = openStore(options?.database, schemaPrefix(options?.databaseSchema), this.#watch?.locked ?? clock);
     const { database, listen = true, pollInterval = this.#store.pollMs } = options;
     const pollMs = durationWithin(pollInterval, "pollInterval", { min: 1, max: 3_600_000 });
     assertBoolean(listen, "listen");
     this.#lease = lease;
     this.#clock = clock;
-    this.#watch = (lease.engine.ports as RelayPorts).relayWatch;
     this.#log = new ThrottledLog(clock, logger, "Outbox relay");
     this.#events = new Emitter(["relayed", "failed", "error"], (error) =>
       this.#log.warn("listener", `a listener threw: ${loggedHeadline(error)}`),
@@ -292,7 +292,7 @@ function assertNotBehind({ token, rows }: Batch, held: readonly HeldQueue[]): vo
   throw new EchoMQError("server_busy", `The outbox batch must wait for earlier rows of the queue ${quote(queue)}`);
 }
 
-function openStore(database: RelayOptions["database"], prefix: string, clock: Clock): OutboxStore {
+function openStore(database: RelayOptions["database"], prefix: string, clock: Pick<Clock, "after">): OutboxStore {
   if (isSqlite(database)) {
     assertNoSchema(prefix);
     return sqliteStore(database, clock);

@@ -94,7 +94,7 @@ function isBusy(error: unknown): boolean {
   return String(code).startsWith("SQLITE_BUSY") || (Number(errcode) & 0xff) === SQLITE_BUSY;
 }
 
-export function sqliteStore(database: SqliteClient, clock: Clock): OutboxStore {
+export function sqliteStore(database: SqliteClient, clock: Pick<Clock, "after">): OutboxStore {
   const run = (text: string, ...values: unknown[]) => Number(database.prepare(text).run(...values).changes);
 
   function all(text: string, ...values: unknown[]): unknown[] {

@@ -5,7 +5,7 @@
  * None of them replaces the methods of the class behind `scheduler`, or `process.uptime`.
  */
 
-import type { Timer } from "../../core/engine/ports.ts";
+import type { Clock, Timer } from "../../core/engine/ports.ts";
 import { within } from "../../core/support/with-deadline.ts";
 
 /** What the runtime offers, whatever the test fakes. */
@@ -16,6 +16,9 @@ interface Host {
 }
 
 const host: Host = typeof globalThis.process?.getBuiltinModule === "function" ? nodeHost() : browserHost();
+
+/** Starts timers in real time. */
+export const realTimers: Pick<Clock, "after"> = host;
 
 /** Resolves after one turn of the event loop, when all microtasks have run. */
 export function hostTurn(): Promise<void> {

@@ -7,6 +7,7 @@
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import type { RelayWatch } from "../outbox/relay-watch.ts";
+import { realTimers } from "./host-clock.ts";
 
 interface Poll {
   readonly ms: number;
@@ -17,6 +18,7 @@ interface Poll {
 export class WorldRelays implements RelayWatch {
   readonly idle: RelayWatch["idle"] = { after: (ms, action) => this.#addPoll(ms, action) };
   readonly unfinished: RelayWatch["unfinished"] = { after: (ms, action) => this.#addRetry(ms, action) };
+  readonly locked: RelayWatch["locked"] = realTimers;
   readonly #clock: Clock;
   readonly #isAway: () => boolean;
   readonly #polls = new Set<Poll>();

@@ -41,6 +41,18 @@ it("drain runs the rows that the test and its handlers have committed, without m
   expect([runs, world.clock.now()]).toEqual([["signup", "welcome"], start]);
 });
 
+it("the world waits for a relay that has met an open transaction", async () => {
+  const { world, database, runs } = await open();
+  database.exec("BEGIN");
+  new Outbox("mail").add(database, "tips", {});
+  const draining = world.drain();
+  await world.clock.settle();
+  await world.clock.settle();
+  database.exec("COMMIT");
+  await draining;
+  expect(runs).toEqual(["tips"]);
+});
+
 it("a month passes without polls", async () => {
   const { world, database, commit, runs } = await open();
   const prepare = vi.spyOn(database, "prepare");
