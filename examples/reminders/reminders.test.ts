@@ -13,7 +13,7 @@ async function* appointments(): AsyncGenerator<Appointment> {
   yield { id: "ken-1", patient: "Ken", startsAt: Temporal.ZonedDateTime.from("2027-03-30T14:00[Asia/Tokyo]") };
 }
 
-test("a reminder goes out the evening before, in the patient's zone", async (t) => {
+await test("a reminder goes out the evening before, in the patient's zone", async (t) => {
   await using world = createTestWorld({ now });
   await using service = new Reminders(world.connection);
   const send = t.mock.fn(async (_text: string) => {});
@@ -27,7 +27,7 @@ test("a reminder goes out the evening before, in the patient's zone", async (t) 
   assert.equal(send.mock.calls[0]?.arguments[0], "Ada, we expect you tomorrow at 09:30");
 });
 
-test("an aborted import schedules nothing", async () => {
+await test("an aborted import schedules nothing", async () => {
   await using world = createTestWorld({ now });
   await using service = new Reminders(world.connection);
   const controller = new AbortController();
@@ -38,7 +38,7 @@ test("an aborted import schedules nothing", async () => {
   await world.assertNotAdded(reminders, { name: "remind" });
 });
 
-test("a caller who stops waiting does not stop the reminder", async () => {
+await test("a caller who stops waiting does not stop the reminder", async () => {
   await using world = createTestWorld({ now });
   await using service = new Reminders(world.connection);
   world.worker(
@@ -48,8 +48,12 @@ test("a caller who stops waiting does not stop the reminder", async () => {
   await service.schedule(appointments());
   await world.advance(now.until("2027-03-29T17:59+09:00"));
   const stillWaiting = service.textOf("ken-1");
+  const controller = new AbortController();
+  const impatient = service.textOf("ken-1", controller.signal);
+  await world.advance(Temporal.Duration.from({ seconds: 10 }));
+  controller.abort();
 
-  await assert.rejects(service.textOf("ken-1", AbortSignal.timeout(10)), { name: "TimeoutError" });
+  await assert.rejects(impatient, { name: "AbortError" });
   await world.advance(Temporal.Duration.from({ minutes: 1 }));
   assert.equal(await stillWaiting, "Ken, we expect you tomorrow at 14:00");
 });

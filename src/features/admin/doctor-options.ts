@@ -37,10 +37,11 @@ export function inspectOptions(options: DoctorOptions = {}): InspectOptions {
     });
   }
   if (limit !== undefined) assertWhole(limit, "limit", { min: 1, max: FINDINGS_MAX });
+  const signal = signalOf(options);
   return {
     repair,
     destroy,
-    signal: signalOf(options),
+    ...(signal === undefined ? {} : { signal }),
     ...(limit === undefined ? {} : { findingsMax: limit }),
     ...(overdue === undefined ? {} : { overdueMs: durationMs(overdue, "overdue") }),
   };

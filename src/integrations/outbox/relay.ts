@@ -3,6 +3,7 @@
 
 import { onFatalError } from "../../core/engine/fatal-error.ts";
 import type { Clock, Logger } from "../../core/engine/ports.ts";
+import type { RelayPorts, RelayWatch } from "../../core/engine/relay-ports.ts";
 import { CLOSE_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type DurationInput, durationWithin } from "../../core/support/duration.ts";
 import { Emitter } from "../../core/support/emitter.ts";
@@ -29,7 +30,6 @@ import { assertNoSchema, type DatabaseSchemaOption, schemaPrefix } from "./datab
 import { DeferredRows } from "./deferred-rows.ts";
 import { HeldRows } from "./held-rows.ts";
 import { postgresStore } from "./postgres-store.ts";
-import type { RelayPorts, RelayWatch } from "./relay-watch.ts";
 import { sqliteStore } from "./sqlite-store.ts";
 import type { Backlog, Batch, HeldQueue, OutboxStore } from "./store.ts";
 

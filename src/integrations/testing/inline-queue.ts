@@ -10,7 +10,7 @@ import type { PayloadMap } from "../../features/queue/queue-options.ts";
 import type { AddedJobOf, BulkItem } from "../../features/queue/queue-types.ts";
 import type { AttemptFailure } from "../../features/retry/attempt-failure.ts";
 import { type AddAndWaitOptions, Queue, type QueueOptions } from "../../index.ts";
-import { endsWithin } from "./host-clock.ts";
+import { endsWithin } from "./host-ports.ts";
 
 interface InlineOptions {
   readonly clock: Clock;

@@ -7,7 +7,7 @@
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import { type DurationInput, durationMs } from "../../core/support/duration.ts";
 import { type ExactTime, exactMs } from "../../core/support/time-values.ts";
-import { hostTurn } from "./host-clock.ts";
+import { hostTurn } from "./host-ports.ts";
 
 /** The default start time: 2024-07-01T00:00:00Z in Unix ms. */
 export const VIRTUAL_EPOCH_MS = 1_719_792_000_000;

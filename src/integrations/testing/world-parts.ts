@@ -1,9 +1,9 @@
 /** What a test world is built from. `checkFaults` prepares the parts itself, to take control of time. */
 
+import type { RelayPorts } from "../../core/engine/relay-ports.ts";
 import { assertWhole } from "../../core/support/option-check.ts";
 import type { ExactTime } from "../../core/support/time-values.ts";
 import type { GatheringPorts } from "../../features/worker/batch/batch-gatherer.ts";
-import type { RelayPorts } from "../outbox/relay-watch.ts";
 import { QuietTime } from "./quiet-time.ts";
 import { createTestPorts, type TestPorts } from "./test-ports.ts";
 import { VirtualClock } from "./virtual-clock.ts";

@@ -6,8 +6,8 @@
  */
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
-import type { RelayWatch } from "../outbox/relay-watch.ts";
-import { realTimers } from "./host-clock.ts";
+import type { RelayWatch } from "../../core/engine/relay-ports.ts";
+import { realTimers } from "./host-ports.ts";
 
 interface Poll {
   readonly ms: number;

@@ -5,7 +5,7 @@
  */
 
 import { quote } from "../../protocol/quote.ts";
-import { endsWithin } from "./host-clock.ts";
+import { endsWithin } from "./host-ports.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import type { WorldRelays } from "./world-relays.ts";
 

@@ -78,7 +78,7 @@ describe.each([
     await using world = createTestWorld();
     const runs = [];
     world.worker("world", ({ data }) => void runs.push(data));
-    await using _relay = new OutboxRelay({ database, connection: world.connection, listen: false });
+    await using relay = new OutboxRelay({ database, connection: world.connection, listen: false });
     const numbers = Array.from({ length: 300 }, (_, number) => number);
     for (const end of ["ROLLBACK", "COMMIT"]) {
       await run("BEGIN");
@@ -90,6 +90,7 @@ describe.each([
       await world.advance("3d");
     }
     expect(runs).toEqual(numbers);
+    expect(await relay.stats()).toMatchObject({ pending: 0, relayed: 300 });
   });
 
   it("keeps the rows of a full lane in order, and lets other lanes pass", async () => {

@@ -18,6 +18,7 @@ const ALLOWED = [
   "onCall",
   "onDateWait",
   "onExit",
+  "onGathering",
   "onLoading",
   // Each of these is made for one call, step or batch, and holds its state.
   "onChange",

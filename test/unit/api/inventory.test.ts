@@ -28,7 +28,7 @@ function methodsOf(object: object | null): string[] {
   const own = Object.entries(Object.getOwnPropertyDescriptors(object)).filter(
     ([name, { value }]) => typeof value === "function" && name !== "constructor",
   );
-  return [...own.map(([name]) => name), ...methodsOf(Object.getPrototypeOf(object))];
+  return [...own.map(([name]) => name), ...methodsOf(Reflect.getPrototypeOf(object))];
 }
 
 function publicCalls({ queue, tenant }: Clients): Set<string> {
@@ -36,7 +36,9 @@ function publicCalls({ queue, tenant }: Clients): Set<string> {
     methodsOf(object).map((name) => `${Reflect.get(SUBCLASSES, owner) ?? owner}.${name}`);
   const exported = Object.entries({ ...echomq, ...outbox }).flatMap(([name, value]) => {
     if (typeof value !== "function") return [];
-    return String(value).startsWith("class") ? [...named(name, value), ...named(name, value.prototype)] : [name];
+    return String(value).startsWith("class")
+      ? [...named(name, value), ...named(name, value.prototype as object)]
+      : [name];
   });
   return new Set([...exported, ...named("Lane", queue.lane("acme")), ...named("AcrossQueues", tenant)]);
 }
@@ -137,7 +139,8 @@ describe.for(Object.entries(BULK_WRITES))("%s", ([name, write]) => {
     }
   });
 
-  it.runIf(isAsync)("stops waiting for a stalled stream at an abort", async () => {
+  if (!isAsync) return;
+  it("stops waiting for a stalled stream at an abort", async () => {
     const clients = await openClients();
     const before = await stored(clients);
     const controller = new AbortController();

@@ -3,7 +3,7 @@
 import { invalidOption } from "../../../core/support/option-check.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { printable } from "../../../protocol/printable.ts";
-import { realNow } from "../host-clock.ts";
+import { realNow } from "../host-ports.ts";
 import type { Frame } from "./activity.ts";
 import { isCalledByBullMQ, NO_BULLMQ } from "./bullmq-caller.ts";
 import { type CallText, callText, queryOf, subjectOf } from "./call-text.ts";

@@ -4,7 +4,7 @@ import { durationMs } from "../../../core/support/duration.ts";
 import { invalidOption } from "../../../core/support/option-check.ts";
 import type { WorkerProbe } from "../../../features/worker/reporting/worker-probe.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import { endsWithin } from "../host-clock.ts";
+import { endsWithin } from "../host-ports.ts";
 import { TestWorld, type TestWorldOptions } from "../test-world.ts";
 import { createWorldEngine, PATIENCE_MS_DEFAULT, PREPARED_PARTS } from "../world-parts.ts";
 import { Activity } from "./activity.ts";

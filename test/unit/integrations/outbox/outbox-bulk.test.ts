@@ -1,6 +1,7 @@
 /** `Outbox.addBulk` inserts all of its jobs in order, or none. */
 
 import { DatabaseSync } from "node:sqlite";
+import { Readable } from "node:stream";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { Outbox, outboxMigration, type SqlTag } from "../../../../src/integrations/outbox/index.ts";
@@ -60,7 +61,7 @@ it("takes 10,000 jobs in one statement, but no more, and no async iterable", { t
   const outbox = new Outbox("mail");
   const items = Array.from({ length: 10_001 }, (_, data) => ({ name: "a", data }));
   await expect(outbox.addBulk(sql, items)).rejects.toThrow("at most 10000");
-  await expect(outbox.addBulk(sql, ReadableStream.from(items) as never)).rejects.toThrow("Array.fromAsync");
+  await expect(outbox.addBulk(sql, Readable.from(items) as never)).rejects.toThrow("Array.fromAsync");
   await outbox.addBulk(sql, items.slice(1));
   expect(stored()).toHaveLength(10_000);
 });

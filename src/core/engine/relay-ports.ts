@@ -1,6 +1,6 @@
-/** The port through which a test world follows a relay. No production engine has it. */
+/** The port through which a test world follows an outbox relay. No production engine has it. */
 
-import type { Clock } from "../../core/engine/ports.ts";
+import type { Clock } from "./ports.ts";
 
 /** What a relay tells a test world. */
 export interface RelayWatch {
