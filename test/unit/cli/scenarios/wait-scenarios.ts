@@ -2,7 +2,7 @@
 
 import { expect } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
-import { RateLimitError } from "../../../../src/index.ts";
+import { Limiter, RateLimitError } from "../../../../src/index.ts";
 import { hang } from "../../features/health/problem-fixture.ts";
 import { LANE, MAIL, QUEUE, type Scenario, SHIP } from "./desk.ts";
 
@@ -78,6 +78,22 @@ export const WAITS: Scenario[] = [
       await cli("pause", "--lane", LANE);
       expect(ledger).toEqual([]);
       await follow(await status(), "--lift");
+      expect(ledger).toEqual(["call"]);
+    },
+  },
+  {
+    name: "a limiter that was paused by mistake is resumed",
+    covers: ["call limiter.resume()"],
+    async run({ world, ledger, work, start, add, advance, status }) {
+      await using limiter = new Limiter("crm", { connection: world.connection, concurrency: 1 });
+      await limiter.pauseFor("20h");
+      start({ call: (_, context) => limiter.run(context, work("call")) });
+      await add("call");
+      await advance("20m");
+      await status();
+      expect(ledger).toEqual([]);
+      await limiter.resume();
+      await advance("2s");
       expect(ledger).toEqual(["call"]);
     },
   },
