@@ -1,6 +1,7 @@
 /** A job that runs out of attempts in a Python worker holds its ordered lane, and a rejected one does not. */
 
 import { expect, it } from "vitest";
+import { until } from "../../support/until.ts";
 import { CLIENT, openFixture, usePython } from "./python-fixture.ts";
 
 const python = usePython(CLIENT);
@@ -25,10 +26,9 @@ it("waits for a job's retry, which goes first", async (context) => {
   const { queue, start } = await openFixture(python, context);
   await queue.setLimits({ lanes: { ordered: true } });
   const program = start(WORKER);
-  await program.untilLines(1);
-  await expect.poll(() => queue.getHeldLaneCount()).toBe(1);
+  await until(async () => program.lines.length === 1 && (await queue.getHeldLaneCount()) === 1);
   const problem = (await queue.getProblems()).find(({ code }) => code === "lane_held");
   await queue.retry(problem!.jobId!);
-  await program.untilLines(3);
+  await until(() => program.lines.length === 3);
   expect(program.lines).toEqual(["after junk", "deposit", "withdrawal"]);
 });

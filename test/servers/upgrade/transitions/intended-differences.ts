@@ -90,11 +90,30 @@ function replacesStartedJob({ args, command, stored, lastSeen }: Difference): bo
   );
 }
 
+/** Whether a dead job has begun to hold its lane. */
+function beginsHold({ stored }: Difference): boolean {
+  return stored.some(({ changed, current }) => changed.includes("holds_lane") && "holds_lane" in current);
+}
+
+/** Whether a job that was dead has another place in its lane. */
+function retriesAtFront({ stored, lastSeen }: Difference): boolean {
+  const wasDead = (id: string) =>
+    [...lastSeen].some(([key, job]) => key.endsWith(`job:${id}`) && job["state"] === "dead");
+  return stored.some(
+    ({ name, changed, current }) =>
+      /^g:.+:pending$/.test(name) && changed.some((id) => wasDead(id) && Number(current[id]) % 1 !== 0),
+  );
+}
+
 /** A call may differ in any way if one of these accepts it. */
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
   "A window is rolling, and a rate's usage carries over": (call) => writesRollingUsage(call) || readsRollingUsage(call),
   "New data for a job that has started gets a new ID": replacesStartedJob,
+  "A job that runs out of attempts or crashes holds its ordered lane": beginsHold,
+  "A retried job goes first in its ordered lane": retriesAtFront,
+  "A lane's own limit is set aside while it has exclusive jobs": ({ stored }) =>
+    stored.some(({ name, changed }) => name.endsWith(":exclusive") && changed.includes("limit")),
   "The output of an unfinished job does not expire after a year": ({ outcomes, stored }) =>
     outcomes.length === 0 && stored.every(outlastsRelease),
   "A full backlog does not skip the occurrence of a scheduler whose jobs have finished": (difference) =>
@@ -111,6 +130,8 @@ export const NEW_DATA: readonly { readonly key: RegExp; readonly field: RegExp }
   // Which job has the newest data of a deduplication ID, and the end of a provider's wait.
   { key: /^job:\w+$/, field: /^(?:newer|ahead|pointer|not_before)$/ },
   { key: /^de:%nw:/, field: /^0$/ },
+  // A lane's exclusive jobs.
+  { key: /^g:.+:exclusive$/, field: /^JOB/ },
   // The cause of a clean-up that the server begins.
   { key: /^job:\w+:steps$/, field: /^w:dying$/ },
   // The retention under which a job has ended, and how far trims have read.

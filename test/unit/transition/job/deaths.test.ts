@@ -10,22 +10,22 @@ async function missDeadline(q: JobScene, deadCount = 10_000, deadMs = 0) {
 }
 
 const deaths = ways({
-  "its last attempt": (q) => q.kill(A),
+  "an unrecoverable error": (q) => q.kill(A),
   "a crash": (q) => q.crash({ crashLimit: 1 }),
   "a forced cancellation": (q) => q.act("CANCEL", { id: A, reason: "stop", parents: "fail", force: "force" }),
   "its deadline": (q) => q.fail(A, 900).then(() => missDeadline(q)),
 });
 
 it.each(deaths)(
-  "a job that dies of %s wakes a worker for its ordered lane, and keeps only its alias",
-  async (_, die) => {
+  "a job that dies of %s wakes a worker for its ordered lane, unless it holds it, and keeps only its alias",
+  async (way, die) => {
     const q = new JobScene();
     await q.act("GORDER", { group: "a", mode: "on" });
     await q.start(A, { lane: "a", dedup: "d", alias: "x", deadline: 40 });
     await q.add(B, { lane: "a" });
     expect(await q.wakes(() => die(q))).toEqual(true);
     expect(await q.holders("d", "x")).toEqual([null, A]);
-    expect(await q.claim()).toEqual([B]);
+    expect(await q.claim()).toEqual(way === "a crash" ? [] : [B]);
   },
 );
 

@@ -74,7 +74,7 @@ it("one add keeps delayed jobs in ordered lanes and schedules the others", async
 
 it.each<[Added, number, number]>([
   [EXCLUSIVE, 1, 1],
-  [EXCLUSIVE, 2, 0],
+  [EXCLUSIVE, 2, 1],
   [{}, 1, 0],
 ])("a retry of %j under a limit of %i keeps %i slots", async (added, limit, active) => {
   const q = await claimScene();
