@@ -29,7 +29,7 @@ function programOf(seed: number, { unitMs }: Target) {
     ofWorkers: oneOf(undefined, undefined, oneOf(...KEEPING), oneOf(...COUNTING)),
     storedAge: oneOf("raised", "lowered"),
     shortAgeMs: ms(80),
-    crashLimit: oneOf(1, 3, 3),
+    crashLimit: oneOf(1, 3),
     crashAtJob: int(1, 25),
     cancelAfterMs: int(0, 20),
     jobs: times(60, 200, () => ({
