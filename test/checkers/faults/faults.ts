@@ -109,6 +109,7 @@ export const FAULTS = {
   "errors are stored unencrypted": [
     ["features/payload/stored-texts.ts", 'this.#writer === undefined || text === ""', "true"],
   ],
+  "a SuppressedError has no parts": [["protocol/inner-errors.ts", "?? suppressedParts(thrown)", "?? []"]],
   "HTTP callers get any error's message": [["api/client-error.ts", "if (isRejection(error) ||", "if (true ||"]],
 
   // Full servers.

@@ -8,6 +8,8 @@ import { generateProgram } from "./program.ts";
 
 const FIXED_TEXTS = ["The job failed", "The job was cancelled", "The job is blocked", "An attempt failed"];
 
+const REJECTED = /^(?:SuppressedError.*?\n {4}includes )?UnrecoverableError/s;
+
 function* storeGetsNoText(encrypted: Ledger): Iterable<string> {
   for (const call of encrypted.sent) yield `the store got an unencrypted text: ${call}`;
 }
@@ -21,12 +23,19 @@ function* callersReadOnlyRejections(encrypted: Ledger, plain: Ledger): Iterable<
   for (const { error, lastError } of [...encrypted.replies, ...plain.replies]) {
     if (error !== undefined && error !== FOR_CALLER && !FIXED_TEXTS.includes(error))
       yield `an HTTP caller read: ${error}`;
-    if (lastError?.startsWith("UnrecoverableError") && error === "The job failed")
+    if (REJECTED.test(lastError ?? "") && error === "The job failed")
       yield "an HTTP caller did not learn of a rejection";
   }
 }
 
-const RULES = { storeGetsNoText, keyHoldersNoticeNothing, callersReadOnlyRejections };
+function* closingHidesNoError(_: Ledger, plain: Ledger): Iterable<string> {
+  for (const { lastError = "" } of plain.replies) {
+    if (lastError.startsWith("SuppressedError") && !/Failed query.*Failed rollback/s.test(lastError))
+      yield `a failure to close hid an error: ${lastError}`;
+  }
+}
+
+const RULES = { storeGetsNoText, keyHoldersNoticeNothing, callersReadOnlyRejections, closingHidesNoError };
 
 /** Each program runs with and without encryption. Its situations are the errors that HTTP callers read. */
 export const { checkSeeds } = runnerOf({

@@ -43,17 +43,22 @@ function recording(engine: Api.Engine, { sent }: Ledger): Api.Engine {
   });
 }
 
-/** Stacks differ between runs, and generated IDs may. */
+/** Stacks differ between runs, and generated IDs may. The path of Vitest's helper for `using` has a NUL. */
 function comparable(value: unknown): string {
   return JSON.stringify(value)
-    .replaceAll(/\\n[ |]+at [^\\"]*/g, "")
+    .replaceAll(/\\n[ |]+at (?:[^\\"]|\\u0000)*/g, "")
     .replaceAll(/\b[A-Z]{3}[0-9A-Za-z]{11}\b/g, "ID");
 }
 
-function handlerOf(api: typeof Api, queueName: string, { seen }: Ledger): Api.Handler {
+function handlerOf(api: typeof Api, queueName: string, { seen }: Ledger, { failsToClose }: Program): Api.Handler {
   const end = (ending: Ending): void => {
+    if (ending === "return") return;
+    using resources = new DisposableStack();
+    resources.defer(() => {
+      if (failsToClose) throw new Error(`Failed rollback: ${PRIVATE}`);
+    });
     const cause = new Error(`Failed query: ${PRIVATE}`);
-    if (ending !== "return") throw ending === "throw" ? cause : new api.UnrecoverableError(FOR_CALLER, { cause });
+    throw ending === "throw" ? cause : new api.UnrecoverableError(FOR_CALLER, { cause });
   };
   const note = (error: Api.EchoMQError): void => {
     if (error.code !== "step_failed" && error.code !== "cancelled") throw error;
@@ -124,7 +129,7 @@ async function run(program: Program, stage: Stage, isEncrypted: boolean): Promis
   const codec = codecOf(build.codec, isEncrypted);
   const options = { connection: recording(stage.engine, ledger), logger: SILENT, codec };
   const queue = stage.closing(new api.Queue(`${stage.prefix}vault`, options));
-  const handler = handlerOf(api, queue.name, ledger);
+  const handler = handlerOf(api, queue.name, ledger, program);
   stage.closing(new api.Worker(queue.name, handler, { ...options, concurrency: 10, removeOnComplete: false }));
   const http = build.http.createHttpApi({ queues: [queue], token: TOKEN });
   const observe = async (id: string) => {

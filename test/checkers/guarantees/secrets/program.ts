@@ -26,13 +26,16 @@ export interface Program {
   readonly operator: "nothing" | "cancel" | "force" | "cancel all" | "retry";
   /** What a workflow without a codec, which runs the job once more as its child, does with that child's error. */
   readonly parent: "throws" | "logs" | "rewords" | "requires the child";
+  /** Whether each error is thrown inside `using`, whose resource then fails to close. */
+  readonly failsToClose: boolean;
 }
 
 export function generateProgram(seed: number): Program {
   const draw = new Draw(seed, 1);
   const operator = draw.oneOf("nothing", "cancel", "cancel", "force", "cancel all", "retry");
   const [job, hasDeadline] = [drawSpec(draw, 0), draw.chance(0.2)];
-  return { seed, job, hasDeadline, operator, parent: draw.oneOf("throws", "logs", "rewords", "requires the child") };
+  const parent = draw.oneOf("throws", "logs", "rewords", "requires the child");
+  return { seed, job, hasDeadline, operator, parent, failsToClose: draw.chance(0.3) };
 }
 
 function drawSpec(draw: Draw, depth: number): Spec {

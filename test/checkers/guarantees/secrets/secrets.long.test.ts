@@ -18,6 +18,7 @@ it("on the embedded engine", async () => {
 it.for([
   ["errors are stored unencrypted", "unencrypted text"],
   ["HTTP callers get any error's message", "an HTTP caller read"],
+  ["a SuppressedError has no parts", "hid an error"],
 ] as const)("the checker finds that %s", async ([fault, report]) => {
   await expect(checkSeeds(randomSeeds(150), memoryTarget(await plantedBuild(fault)))).rejects.toThrow(report);
 });
