@@ -11,13 +11,13 @@ import { EchoMQError, type Handler, isFailure, snooze, UnrecoverableError } from
 import { stepWorld } from "../../../../support/worlds/test-world.ts";
 
 /** Runs `work` with a resource that throws `closing`. */
-async function withResource(work: () => unknown, closing: unknown = new Error("rollback failed")): Promise<void> {
+async function withResource(work: () => unknown, closing = new Error("rollback failed")): Promise<void> {
   await using resources = new AsyncDisposableStack();
   resources.defer(() => Promise.reject(closing));
   await work();
 }
 
-const failWith = (error: unknown, closing?: unknown) => withResource(() => Promise.reject(error), closing);
+const failWith = (error: Error, closing?: Error) => withResource(() => Promise.reject(error), closing);
 
 /** BullMQ's class, which names an error after its subclass. */
 const ForeignError = class UnrecoverableError extends Error {
