@@ -29,8 +29,19 @@ export interface TemporalLocalTime {
 /** A `Date`, a `Temporal.Instant` or a `Temporal.ZonedDateTime`. */
 export type ExactTime = Date | TemporalTime;
 
+/** The deepest option is the like of `limits.names.welcome.duration`. This bound also ends a cycle. */
+const OPTIONS_DEPTH_MAX = 5;
+
 /** Replaces a Temporal value with its ISO 8601 text, which is also what JSON stores. Returns any other value as is. */
 export function temporalAsText<Value>(value: Value): Exclude<Value, TemporalDuration | TemporalTime> | string;
 export function temporalAsText(value: unknown): unknown {
   return temporalKind(value) === undefined ? value : String(value);
+}
+
+/** Applies {@link temporalAsText} throughout a value that holds only options, so that it can be cloned. */
+export function cloneableOptions<Options>(options: Options, depth = 0): Options {
+  if (typeof options !== "object" || options === null || depth > OPTIONS_DEPTH_MAX) return options;
+  if (Object.getPrototypeOf(options) !== Object.prototype) return temporalAsText(options) as Options;
+  const entries = Object.entries(options).map(([name, value]) => [name, cloneableOptions(value, depth + 1)]);
+  return Object.fromEntries(entries) as Options;
 }

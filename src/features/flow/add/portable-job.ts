@@ -6,6 +6,7 @@
  */
 
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../../core/support/defaults.ts";
+import { cloneableOptions } from "../../../core/support/time-values.ts";
 import { type Definition, definitionOf } from "../../job/definition.ts";
 import { overridingOptions, type SharedJobOptions } from "../../job/job-options.ts";
 import { impliedLane, impliedTags } from "../../job/job-rules.ts";
@@ -35,7 +36,7 @@ export interface AppliedDefinition {
 export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] = []): Promise<Job> {
   if (typeof job !== "object" || job === null || ancestors.includes(job)) return job;
   const { name = "", data = {}, opts, children } = job as Partial<FlowJob>;
-  const copy: Record<string, unknown> = {};
+  const copy: Record<string, unknown> = opts === undefined ? {} : { opts: cloneableOptions(opts) };
   if (Array.isArray(children))
     copy["children"] = await Promise.all(children.map((child: unknown) => portableJob(child, [...ancestors, job])));
   const { store, limits } = definitionOf(job) ?? {};
@@ -48,10 +49,10 @@ export async function portableJob<Job>(job: Job, ancestors: readonly unknown[] =
     const valid = await whenRunnable(schema, { data, codec: new PayloadCodec(codec), bytesMax }, (result) => result);
     if (valid.data !== data) copy["data"] = valid.data;
     copy[APPLIED] = {
-      defaultJobOptions: defaults,
+      defaultJobOptions: cloneableOptions(defaults),
       lane: laneOf && impliedLane(laneOf, valid.output),
       tags: tagsOf && impliedTags(tagsOf, valid.output),
-      limits,
+      limits: cloneableOptions(limits),
       hasCodec: codec !== undefined,
     } satisfies AppliedDefinition;
   }

@@ -49,8 +49,9 @@ export function calendarText(pattern: unknown): string | undefined {
 /** The local times of an interval, of which the first is `startMs`. */
 export function calendarTimes({ days, months }: CalendarInterval, startMs: number): LocalTimes {
   if (months > 0) assertTemporal("An interval of months");
+  const start = months > 0 ? plainTime(startMs) : undefined;
   const timeAt = (index: number): number =>
-    months > 0 ? localMsOf(plainTime(startMs).add({ months: index * months })) : startMs + index * days * DAY_MS;
+    start === undefined ? startMs + index * days * DAY_MS : localMsOf(start.add({ months: index * months }));
   return {
     isEveryHour: false,
     nextAfter(localMs) {
