@@ -42,6 +42,9 @@ export function temporalAsText(value: unknown): unknown {
 export function cloneableOptions<Options>(options: Options, depth = 0): Options {
   if (typeof options !== "object" || options === null || depth > OPTIONS_DEPTH_MAX) return options;
   if (Object.getPrototypeOf(options) !== Object.prototype) return temporalAsText(options) as Options;
-  const entries = Object.entries(options).map(([name, value]) => [name, cloneableOptions(value, depth + 1)]);
+  const entries = Object.entries(options).map(([name, value]: [string, unknown]) => [
+    name,
+    cloneableOptions(value, depth + 1),
+  ]);
   return Object.fromEntries(entries) as Options;
 }

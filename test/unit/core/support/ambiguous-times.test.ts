@@ -72,7 +72,7 @@ describe("the time for which something is remembered", () => {
     "deduplication.ttl": ({ queue }, ttl) => queue.add("a", {}, { deduplication: { id: "a", ttl } }),
     "keyTtl of send": ({ queue }, keyTtl) => queue.send("ada", "paid", 1, { key: "k", keyTtl }),
     "keyTtl of ask": ({ queue }, keyTtl) =>
-      queue.ask("ada", "paid", 1, { ...quick, keyTtl }).catch((error) => {
+      queue.ask("ada", "paid", 1, { ...quick, keyTtl }).catch((error: { code?: string }) => {
         if (error.code === "invalid_option") throw error;
       }),
     "keyTtl as a default": ({ world }, keyTtl) => world.queue("q", { defaultSendOptions: { keyTtl } }),
