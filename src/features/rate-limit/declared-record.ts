@@ -1,4 +1,4 @@
-/** Stores declared limits together with their record, so that neither a crash nor a race leaves one without the other. */
+/** Stores declared limits together with their record, so that no crash or race leaves one without the other. */
 
 import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { rateArguments } from "../../core/support/rate.ts";

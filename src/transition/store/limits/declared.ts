@@ -23,6 +23,7 @@ export function hasRecordChanged(s: Server, base: Bytes, args: Bytes[], at: numb
 /** Works at `maxmemory`. */
 export function replaceDeclared(s: Server, base: Bytes, args: Bytes[], at: number): void {
   if (args.length <= at + 1) return;
+  const record = args[at + 1];
   clearSetting(s, base, "declared");
-  writeSettings(s, base, ["declared", args[at + 1]]);
+  writeSettings(s, base, ["declared", record]);
 }
