@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"9e61d9cd8ccf5912"
+REVISION = b"48b15c81ba9a2ded"

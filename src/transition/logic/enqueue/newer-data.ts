@@ -8,7 +8,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { waitedUntil } from "../../store/finished/results.ts";
 import { hasChildList } from "../../store/flows/children.ts";
-import { readFields, wholeOr } from "../../store/jobs/job.ts";
+import { readField, readFields, wholeOr } from "../../store/jobs/job.ts";
 import { pointAt, supersede, supersedePointed } from "../../store/jobs/newest.ts";
 import { jobKey } from "../../store/keys.ts";
 import { waitsForFirstPermit } from "../../store/limits/lines.ts";
@@ -22,10 +22,9 @@ import type { Update } from "./admission.ts";
 export function needsNewId(s: Server, base: Bytes, id: Bytes, attempts: Bytes | false): boolean {
   if (attempts === "0" || waitsForFirstPermit(s, base, id)) return false;
   const row = jobKey(base, id);
-  const links = readFields(s, row, ["wait", "watch", "parent", "awaited_by", "steps", "follows"]);
-  if (waitedUntil(s, links[0], 0) > 0) return false;
-  links[0] = false;
-  for (const link of links) if (link !== false) return false;
+  if (waitedUntil(s, readField(s, row, "wait"), 0) > 0) return false;
+  for (const link of readFields(s, row, ["watch", "parent", "awaited_by", "steps", "follows"]))
+    if (link !== false) return false;
   return !hasChildList(s, row);
 }
 
@@ -45,6 +44,6 @@ export function supersedeOlder(s: Server, base: Bytes, updates: Update[]): void 
     supersedePointed(s, base, update.name, update.taker);
     supersede(s, base, update.holder, update.name, update.taker);
     supersede(s, base, update.follower, update.name, update.taker);
-    if (update.hasTtl) pointAt(s, base, update.taker, update.name);
+    if (update.hasTtl) pointAt(s, base, update.taker);
   }
 }

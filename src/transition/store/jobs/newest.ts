@@ -24,17 +24,18 @@ function pointerOf(s: Server, name: Bytes): Bytes {
   return `${POINTER_PREFIX}${s.between(name, 0, CUT_AT)}${s.between(name, CUT_AT + excess, name.length)}`;
 }
 
-/** Lets the next add find a job after its deduplication ID has been released. @cold */
-export function pointAt(s: Server, base: Bytes, id: Bytes, name: Bytes): void {
+/**
+ * Lets the next add find a job after its deduplication ID has been released. It does nothing for a job that is deleted
+ * or superseded, or that holds a name without recording it, as a throttled one does.
+ *
+ * @cold
+ */
+export function pointAt(s: Server, base: Bytes, id: Bytes): void {
+  const [name, newer] = readFields(s, jobKey(base, id), ["dedup", "newer"]);
+  if (name === false || name === "" || newer !== false || s.shared()) return;
   const pointer = pointerOf(s, name);
   writeField(s, jobKey(base, id), "pointer", pointer);
   assignName(s, base, pointer, id);
-}
-
-/** Call for a job that dies and is kept. @cold */
-export function pointAtDead(s: Server, base: Bytes, id: Bytes): void {
-  const [name, newer] = readFields(s, jobKey(base, id), ["dedup", "newer"]);
-  if (name !== false && name !== "" && newer === false && !s.shared()) pointAt(s, base, id, name);
 }
 
 /** Records that job `newer` has newer data than job `id`, if that has this deduplication ID. Returns whether it has. */

@@ -72,7 +72,8 @@ class Player {
     const { does, contact, pick } = action;
     if (does === "add") await this.#add(action);
     else if (does === "retry all") await this.#retryAll();
-    else if (does === "backlog") await this.#queue.addBulk(Array(BACKLOG).fill({ name: "filler", data: null }));
+    else if (does === "backlog")
+      await this.#queue.addBulk(Array.from({ length: BACKLOG }, (_, data) => ({ name: "filler", data })));
     else if (does === "crash") this.#crash(pick);
     else if (does === "retry") await this.#retry((await this.#jobsIn("dead")).at(-1 - (pick % 2)));
     else {

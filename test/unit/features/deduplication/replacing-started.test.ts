@@ -127,7 +127,7 @@ describe("the ID", () => {
       children,
     });
     await world.clock.advance("1s");
-    expect((await add(2)).id).toBe(flow.children![0]!.job.id);
+    expect((await add(2)).id).toBe(flow.children[0]!.job.id);
   });
 });
 

@@ -300,6 +300,15 @@ it.for<[string, JobOptions]>([
   expect(await names()).toEqual([]);
 });
 
+it("no name is left of a throttled job whose data was replaced", async () => {
+  const { world, start, add, names } = setup();
+  await add("first", { deduplication: { id: "sku-7", ttl: "2s" } }, "0s");
+  await add("second", MODES["replace with a ttl"], "0s");
+  start();
+  await world.clock.advance("1m");
+  expect(await names()).toEqual([]);
+});
+
 it("no name is left of a dead job that a count deletes", async () => {
   const { start, add, names } = setup();
   start();
