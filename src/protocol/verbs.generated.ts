@@ -1791,7 +1791,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "token", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "error", kind: "bytes" },
     ],
-    optional: [{ name: "mode", kind: "word", words: ["retry", "final"] }],
+    optional: [{ name: "mode", kind: "word", words: ["retry", "final", "spent"] }],
     uses: [
       "meta",
       "gexempt",

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"48b15c81ba9a2ded"
+REVISION = b"57e0dedad4226ac4"

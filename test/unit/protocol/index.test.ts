@@ -15,7 +15,8 @@ const KEY_TYPES = `gindex:<part> halts
   job:<id>:processed job:<id>:failed job:<id>:unsuccessful job:<id>:parents job:<id>:result job:<id>:sent
   job:<id>:steps meta ring wake paused
   gactive glimit gweight gordered gheld g:<group>:hold ginherited gexempt gcap gbackoff resumed g:<group>:usage
-  gimplicit g:<group>:away g:<group>:exclusive g:<group>:pending de:<dedup> limiter rate rest cursor repeat repeat:<name> cron
+  gimplicit g:<group>:away g:<group>:exclusive g:<group>:pending
+  de:<dedup> limiter rate rest cursor repeat repeat:<name> cron
   cron:<name> flow:outbox flow:outbox:bad stream:<name> stream:<name>:archived workers metrics:completed metrics:failed
   metrics:<which>:data metrics:<which>:minutes listeners events expiry results tokens control ttl deadlines blocked
   awaiting job:<id>:children job:<id>:states metrics:<which>:points readers series series:records
