@@ -31,7 +31,7 @@ const ORDER_LOST = "this concurrency overrides the default order, so the lane's 
 /** In the spelling in which it is read back. */
 const PERIOD = v.pipe(
   DURATION,
-  v.transform((text) => durationText(durationMs(text as DurationInput, "duration"))),
+  v.transform((text): string => durationText(durationMs(text as DurationInput, "duration"))),
 );
 const COUNT = v.message(v.pipe(WHOLE, v.minValue(1)), "Enter a whole number of at least 1, or leave the field empty.");
 const RATE = v.nullable(
