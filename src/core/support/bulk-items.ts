@@ -3,6 +3,7 @@
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { unlessAborted } from "./abort.ts";
+import { watchChanges } from "./change-watch.ts";
 import type { SignalLike } from "./signal.ts";
 
 /** The items of a bulk call: an array, a set, a generator, a stream or any other iterable. */
@@ -21,6 +22,29 @@ export interface ItemRules {
 
 /** A second call with one of these would find it empty, and report success. A retry would then lose every item. */
 const usedUp = new WeakSet<object>();
+
+/** Items are encoded only at the end, so a generator that fills one object again would store its last row each time. */
+class ItemList<Item> {
+  readonly #rules: ItemRules;
+  readonly #items: Item[] = [];
+  #hasFirstChanged: (() => boolean) | undefined;
+
+  constructor(rules: ItemRules) {
+    this.#rules = rules;
+  }
+
+  append(item: Item): void {
+    this.#rules.signal?.throwIfAborted();
+    assertCount(this.#items.push(item), this.#rules);
+    this.#hasFirstChanged ??= watchChanges(item);
+  }
+
+  finish(): Item[] {
+    if (this.#hasFirstChanged?.() !== true) return this.#items;
+    const problem = `${this.#rules.owner} got an iterable that changed an item after yielding it, so nothing was stored`;
+    throw new EchoMQError("invalid_option", `${problem}. Yield new objects each time.`);
+  }
+}
 
 /**
  * Returns a promise only for an async iterable, so that any other call keeps its place among the caller's adds. It
@@ -47,20 +71,15 @@ export function readSyncItems<Item>(items: Iterable<Item>, rules: ItemRules): re
     throw new EchoMQError("invalid_option", message);
   }
   if (hasProperty(items, "next")) useUp(items, rules);
-  const list: Item[] = [];
-  for (const item of items) append(list, item, rules);
-  return list;
+  const list = new ItemList<Item>(rules);
+  for (const item of items) list.append(item);
+  return list.finish();
 }
 
 async function readAsyncItems<Item>(items: AsyncIterable<Item>, rules: ItemRules): Promise<Item[]> {
-  const list: Item[] = [];
-  for await (const item of items) append(list, item, rules);
-  return list;
-}
-
-function append<Item>(list: Item[], item: Item, rules: ItemRules): void {
-  rules.signal?.throwIfAborted();
-  assertCount(list.push(item), rules);
+  const list = new ItemList<Item>(rules);
+  for await (const item of items) list.append(item);
+  return list.finish();
 }
 
 /** Throws `invalid_option` for too many items. */
