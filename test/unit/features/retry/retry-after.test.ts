@@ -60,6 +60,8 @@ it.each<[unknown, number, boolean]>([
   [" 7, 7 ", 7000, true],
   [IN_A_MINUTE, 60_000, true],
   ["Fri Mar  1 00:01:00 2030", 60_000, true],
+  ["Fri, 01 Mar 2030 00:01:00 UTC", 60_000, true],
+  ["Fri, 01 Mar 2030 01:01:00 +0100", 60_000, true],
   ["Sat, 01 Mar 2031 00:00:00 GMT", DAY_MS, true],
   [null, 30_000, true],
   ["", 30_000, true],
