@@ -59,6 +59,11 @@ const MISTAKES: readonly (readonly [code: string, text: string, lines: number])[
   ],
   [inWorkflow('await step.call("c", mail.job("send", { to: 1 }))'), "'number' is not assignable to type 'string'", 1],
   [inWorkflow('await step.run("r", () => new Date())'), "a Date becomes a string", 2],
+  [
+    inWorkflow('await step.run("r", () => ({}) as { [Symbol.toStringTag]: "Temporal.Instant"; ns: bigint })'),
+    "a Temporal value becomes a string",
+    2,
+  ],
   [inWorkflow('await step.run("r", () => mails)'), "use plain data", 2],
 ];
 
