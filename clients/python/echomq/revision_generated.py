@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"57e0dedad4226ac4"
+REVISION = b"326d029d18063fcc"
