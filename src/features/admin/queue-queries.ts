@@ -14,6 +14,7 @@ import { laneNamePages } from "../command/lane-names.ts";
 import { readPendingPage } from "../command/pending-ids.ts";
 import { earlier, readOldestReadyTime } from "../command/ready-time.ts";
 import { readServerNow } from "../command/server-clock.ts";
+import type { SetEnds } from "../command/set-ends.ts";
 import { assertListedState, type ListedState } from "../command/state-names.ts";
 import { readOldestLimitedJobs } from "../permits/limiter-lines.ts";
 import { badOption, listKey } from "./list-key.ts";
@@ -54,6 +55,7 @@ export async function listIds(
   { engine, keys }: RegistrySource,
   state: ListedState,
   options: PageOptions,
+  ends?: SetEnds,
 ): Promise<IdPage> {
   assertListedState(state);
   assertKnownOptions(options, { owner: "a page", known: ["cursor", "limit", "from", "lane", "signal"] });
@@ -61,8 +63,8 @@ export async function listIds(
   assertWhole(limit, "limit", { min: 1, max: PAGE_JOBS_MAX });
   if (from !== "first" && from !== "last") throw badOption("from", from, "must be first or last");
   const request = { cursor, limit, ascending: from === "first" };
-  if (state === "pending" && options.lane === undefined) return await readPendingPage(engine, keys, request);
-  return await readIdPage(engine, { ...request, key: listKey(keys, state, options.lane) });
+  if (state === "pending" && options.lane === undefined) return await readPendingPage(engine, keys, request, ends);
+  return await readIdPage(engine, { ...request, key: listKey(keys, state, options.lane) }, ends?.readPage);
 }
 
 /** Returns the ms that the longest-waiting job has been ready, or `undefined` if none is waiting. */

@@ -11,11 +11,16 @@ const PAGE_LANES = 100;
 /** Yields the lanes after `lane` that may have jobs. */
 export type LaneWalk = (engine: Engine, keys: QueueKeys, lane: Bytes) => AsyncGenerator<Bytes, undefined>;
 
-/** Reads all names first. For callers that visit every lane anyway. */
-export const walkAllLanes: LaneWalk = async function* (engine, keys, lane) {
+/** Returns the lanes after `lane` that may have jobs. */
+export async function sortedLanes(engine: Engine, keys: QueueKeys, lane: Bytes): Promise<Bytes[]> {
   const lanes: Bytes[] = [];
   for await (const names of laneNameSnapshot(engine, keys)) lanes.push(...names.filter((name) => name > lane));
-  yield* lanes.sort();
+  return lanes.sort();
+}
+
+/** Reads all names first. For callers that visit every lane anyway. */
+export const walkAllLanes: LaneWalk = async function* (engine, keys, lane) {
+  yield* await sortedLanes(engine, keys, lane);
   return undefined;
 };
 

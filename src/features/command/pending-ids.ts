@@ -11,6 +11,7 @@ import { laneKey } from "../../transition/store/keys.ts";
 import { cursorAfter, type IdPage, type IdPageRequest, invalidCursor, readScoredPage } from "./id-page.ts";
 import { walkLanesLazily } from "./lane-walk.ts";
 import type { QueueKeys } from "./queue-keys.ts";
+import type { SetEnds } from "./set-ends.ts";
 
 /** Lanes that are read concurrently. */
 const LANES_AT_ONCE = 100;
@@ -33,15 +34,17 @@ export async function readPendingPage(
   engine: Engine,
   keys: QueueKeys,
   { cursor, limit, ascending }: Pick<IdPageRequest, "cursor" | "limit" | "ascending">,
+  ends?: SetEnds,
 ): Promise<IdPage> {
+  const readPage = ends?.readPage ?? readScoredPage;
   const read = async (lane: Bytes, most: number, after?: string): Promise<Listed> => {
-    const page = await readScoredPage(engine, { key: keyOf(keys, lane), cursor: after, limit: most, ascending });
+    const page = await readPage(engine, { key: keyOf(keys, lane), cursor: after, limit: most, ascending });
     const prefix = lane === "" ? "" : `{${encodeURIComponent(lane)}}`;
     return page.map((place) => ({ id: place.id, cursor: prefix + cursorAfter(place) }));
   };
   const start = parseCursor(cursor);
   const found = [...(await read(start.lane, limit, start.after))];
-  for await (const lanes of found.length < limit ? laneBatches(engine, keys, start.lane) : []) {
+  for await (const lanes of found.length < limit ? laneBatches(engine, keys, start.lane, ends) : []) {
     const heads = await Promise.all(lanes.map(async (lane) => ({ lane, head: await read(lane, HEAD_JOBS) })));
     for (const { lane, head } of heads) {
       const room = limit - found.length;
@@ -58,9 +61,9 @@ export async function* pendingSets(engine: Engine, keys: QueueKeys): AsyncGenera
   for await (const lanes of laneBatches(engine, keys, "")) yield lanes.map((lane) => keyOf(keys, lane));
 }
 
-async function* laneBatches(engine: Engine, keys: QueueKeys, after: Bytes): AsyncGenerator<Bytes[]> {
+async function* laneBatches(engine: Engine, keys: QueueKeys, after: Bytes, ends?: SetEnds): AsyncGenerator<Bytes[]> {
   const lanes: Bytes[] = [];
-  for await (const lane of walkLanesLazily(engine, keys, after)) {
+  for await (const lane of ends?.walkLanes(engine, keys, after) ?? walkLanesLazily(engine, keys, after)) {
     if (lanes.push(lane) === LANES_AT_ONCE) yield lanes.splice(0);
   }
   yield lanes;

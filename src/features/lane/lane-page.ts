@@ -17,7 +17,8 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
-import type { QueuePlace } from "../command/queue-keys.ts";
+import { sortedLanes } from "../command/lane-walk.ts";
+import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import { readLimitedLanes } from "../permits/limiter-lines.ts";
 import { countsOf, type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
@@ -83,6 +84,20 @@ export async function readLanePage(source: LaneSource, options: LanePageOptions 
   const statuses = await readLaneStatuses(source.engine, source.queue, names.filter(isName));
   const listed = place.ring ? statuses : statuses.filter((lane) => keyOf(lane) === PARKED[place.part]?.[0]);
   return { lanes: listed.map(countsOf), cursor: next === undefined ? undefined : JSON.stringify(next) };
+}
+
+/** Returns the lanes with waiting jobs that are not `listed`. Pages skip some if other lanes move meanwhile. */
+export async function readMissedLanes(
+  { engine, queue }: QueuePlace,
+  listed: ReadonlyMap<string, unknown>,
+): Promise<LaneCounts[]> {
+  const names = (await sortedLanes(engine, new QueueKeys(queue), "")).map((name) => textOf(name));
+  const missed = await readLaneStatuses(
+    engine,
+    queue,
+    names.filter((name) => isName(name) && !listed.has(name)),
+  );
+  return missed.filter(({ depth }) => depth > 0).map(countsOf);
 }
 
 const FOREIGN: Readonly<Record<string, string>> = {

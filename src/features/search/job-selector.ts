@@ -7,6 +7,7 @@
 
 import { textOf } from "../../protocol/bytes.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import type { SetEnds } from "../command/set-ends.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { ImpliedMatches, type MatchSource } from "./implied-matches.ts";
 import { type JobFilter, matchesFailure, matchesSteps, matchesWait } from "./job-filter.ts";
@@ -16,7 +17,10 @@ import { withWait } from "./scheduled-waits.ts";
 import { withCurrentSteps, withStepFailures } from "./workflow-steps.ts";
 
 /** The queue to scan. */
-export type ScanSource = MatchSource;
+export interface ScanSource extends MatchSource {
+  /** Present in a loop over the pages of a search. */
+  readonly ends?: SetEnds | undefined;
+}
 
 /** Finds the matches among the jobs that a scan lists. */
 export interface Selector<Job> {

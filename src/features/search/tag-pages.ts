@@ -10,7 +10,8 @@ const PAGE_IDS = 1000;
 /** Stands for the jobs without tags, in a queue that has an index of them. */
 export const NO_TAG = "";
 
-interface TagPageRequest {
+/** Selects a page. */
+export interface TagPageRequest {
   readonly tag: string;
   /** The last ID of the previous page. */
   readonly after?: string | undefined;
