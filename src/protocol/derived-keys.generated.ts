@@ -1269,6 +1269,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   GLIMIT: [
     "active",
+    "expiry",
     "gbackoff",
     "gcap",
     "gexempt",
@@ -1278,6 +1279,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "glimit",
     "gordered",
     "meta",
+    "metrics:failed",
     "pending",
     "rate",
     "rest",
@@ -1285,6 +1287,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   GORDER: [
     "active",
+    "expiry",
     "gbackoff",
     "gcap",
     "gexempt",
@@ -1293,6 +1296,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
     "ginherited",
     "glimit",
     "meta",
+    "metrics:failed",
     "pending",
     "rate",
     "rest",
@@ -1371,6 +1375,7 @@ export const DERIVED_KEYS: Readonly<Record<Verb, readonly string[]>> = {
   ],
   GREVIEW: [
     "active",
+    "expiry",
     "gactive",
     "gbackoff",
     "gcap",
