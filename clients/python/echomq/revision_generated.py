@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"0bbc100c1b291c7f"
+REVISION = b"985bd462f25e806f"

@@ -155,6 +155,46 @@ describe("the end of a hold", () => {
     expect(done).toEqual([1, 2, 3]);
   });
 
+  describe("with an older dead job", () => {
+    async function rejectedAndHolder(opts: JobOptions = {}) {
+      const context = await setup();
+      const older = await context.add("reject", 0);
+      return { ...context, older, ...(await context.pair(opts)) };
+    }
+
+    it.each(["in bulk", "oldest first", "holder first"])("which is retried %s, that job runs first", async (how) => {
+      const { world, queue, done, mend, older, head } = await rejectedAndHolder();
+      await queue.lane("a").pause();
+      mend();
+      if (how === "in bulk") await queue.retryJobs({});
+      else for (const id of how === "oldest first" ? [older, head] : [head, older]) await queue.retry(id);
+      await queue.lane("a").resume();
+      await world.advance("1s");
+      expect(done).toEqual([0, 1, 2]);
+    });
+
+    it("the holder does not pass that job if it runs out of attempts", async () => {
+      const runs: unknown[] = [];
+      const { world, queue, add, pair } = await setup(({ data }) => (runs.push(data) === 1 ? reject() : fail()));
+      await add("head", 0);
+      await pair();
+      await queue.retryJobs({});
+      await world.advance("1m");
+      expect(runs).toEqual([0, 1, 0]);
+    });
+
+    it("a holder with a deduplication ID stays first, ahead of any newer data", async () => {
+      const opts = { deduplication: { id: "page", replace: true } };
+      const { world, queue, done, mend, older, head } = await rejectedAndHolder(opts);
+      await queue.lane("a").pause();
+      mend();
+      for (const id of [older, head]) await queue.retry(id);
+      await queue.lane("a").resume();
+      await world.advance("1s");
+      expect(done).toEqual([1, 0, 2]);
+    });
+  });
+
   it("a job that replaces the holder runs in its place", async () => {
     const { world, done, add, pair } = await setup();
     await pair({ jobId: "event-1" });
