@@ -87,6 +87,7 @@ export const FAULTS = {
     ["transition/logic/finish/count-trim.ts", "return marked > trim.count;", "return false;"],
   ],
   "kept jobs stop a count": [["transition/logic/finish/count-trim.ts", "else if (isSettled) {", "else if (false) {"]],
+  "kept jobs outrun a count": [["transition/logic/finish/count-trim.ts", "trim.indexedMost > 0 &&", "false &&"]],
   "a stored age applies only to later jobs": [
     ["transition/logic/finish/stored-age.ts", "if (!isStored) return NOT_STORED;", "return NOT_STORED;"],
   ],

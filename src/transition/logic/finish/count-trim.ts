@@ -4,6 +4,9 @@
  * No count deletes a job that asked to be kept by `false` or an age. If the age came with a count, only a count that is
  * at least as large deletes the job. Nor does a count delete a dead job whose clean-up has failed, that holds a lane,
  * or whose death a sweep has yet to report.
+ *
+ * A trim passes only a few spared jobs, so they can arrive faster than trims pass them. While a count is behind, the
+ * jobs that end under it go into an index, from which it deletes them too. At most about twice the count then stay.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -13,12 +16,21 @@ import { layout } from "../../layout.ts";
 import type { Server } from "../../server.ts";
 import { isFailedCleanUp } from "../../store/facts.ts";
 import {
+  canIndexCounted,
+  finishTimeOf,
+  idOfEntry,
+  indexCounted,
+  listCounted,
+  unindexCounted,
+} from "../../store/finished/counted-index.ts";
+import {
   countFinished,
   dropOldest,
   expireAt,
   type Leavers,
   listOldest,
   readExpiry,
+  startOfNewest,
   typeCheckExpiry,
 } from "../../store/finished/finished.ts";
 import { countSpared, noteSpared } from "../../store/finished/spared.ts";
@@ -30,7 +42,7 @@ import { ownRetention } from "../options/job-policy.ts";
 import { askedCount, KEPT_BEYOND_DEFAULT, KEPT_BY_COUNT, KEPT_BY_QUEUE, markedCount } from "../options/kept-mark.ts";
 import { defaultPolicy, readQueueRetention } from "../options/retention.ts";
 
-/** The most jobs that one trim reads and spares. */
+/** How many more of the oldest jobs a trim reads than it may delete. */
 const SPARED_MAX = 25;
 
 /** A count that a job brings along when it ends. */
@@ -54,6 +66,8 @@ export interface CountTrim {
   /** The number of jobs up to it, and how many of them are newly spared. */
   sparedCount: number;
   newlySpared: number;
+  /** How many indexed jobs it may read and delete. It is 0 unless spared jobs have kept it from part of the excess. */
+  indexedMost: number;
   /** Jobs that are spared for an age which nothing would enforce, and when it ends. */
   readonly undated: Bytes[];
   readonly dueAts: number[];
@@ -71,6 +85,7 @@ export function startTrim(state: Bytes, count: number, occasion: Bytes, queueCou
     lastSpared: "",
     sparedCount: 0,
     newlySpared: 0,
+    indexedMost: 0,
     undated: [],
     dueAts: [],
   };
@@ -133,6 +148,7 @@ export function chooseLeavers(
   const ids: Bytes[] = [];
   let oldest = listOldest(s, base, trim.state, 0, Math.min(excess, most + SPARED_MAX) - 1);
   let isSettled = true;
+  let skipped = 0;
   let at = 0;
   while (at < oldest.length && ids.length < most) {
     const id = oldest[at];
@@ -141,8 +157,9 @@ export function chooseLeavers(
     else if (!mustStay(s, base, trim, id)) ids.push(id);
     else if (isSettled) {
       // Most queues spare nothing, and never read the bookmark.
-      const skipped = at === 1 && trim.sparedCount === 0 ? countSpared(s, base, trim.state, bookmarkOf(s, trim)) : 0;
-      if (skipped > 0) {
+      const known = at === 1 && trim.sparedCount === 0 ? countSpared(s, base, trim.state, bookmarkOf(s, trim)) : 0;
+      if (known > 0) {
+        skipped = known;
         oldest = listOldest(s, base, trim.state, skipped, Math.min(excess, skipped + most + SPARED_MAX) - 1);
         trim.sparedCount = skipped;
         at = 0;
@@ -153,6 +170,7 @@ export function chooseLeavers(
       }
     }
   }
+  if (skipped + at > ids.length && skipped + at < excess) trim.indexedMost = most;
   trim.leavers = { ids, aliases: aliasesOf(s, base, ids) };
 }
 
@@ -184,4 +202,39 @@ export function applyTrim(s: Server, base: Bytes, trim: CountTrim): void {
     allowAtMaxmemory(s, jobKey(base, stop > 0 ? trim.undated[0] : trim.lastSpared));
   for (let i = 0; i < stop; i += 1) expireAt(s, base, trim.undated[i], trim.dueAts[i]);
   if (trim.lastSpared !== "") noteSpared(s, base, trim.state, bookmarkOf(s, trim), trim.lastSpared, trim.sparedCount);
+}
+
+/** Deletes the indexed jobs beyond a count, and indexes those that have `ended`. @cold */
+function trimIndexed(s: Server, base: Bytes, behind: CountTrim, ended: Bytes[]): void {
+  const state = behind.state;
+  const count = behind.count;
+  const isDead = state === "dead";
+  if (!canIndexCounted(s, base, state)) return;
+  // No job is deleted by the call that fails it.
+  if (!isDead) indexCounted(s, base, state, count, ended);
+  const entries = listCounted(s, base, state, count, isDead ? ended.length : 0, behind.indexedMost);
+  if (isDead) indexCounted(s, base, state, count, ended);
+  if (entries.length === 0) return;
+  const newestFrom = startOfNewest(s, base, state, count);
+  const trim = startTrim(state, count, AT_AN_ENDING, behind.queueCount);
+  const settled: Bytes[] = [];
+  const ids: Bytes[] = [];
+  for (const entry of entries) {
+    const id = idOfEntry(s, entry);
+    const time = finishTimeOf(s, base, state, entry);
+    if (time < 0) settled.push(entry);
+    else if (time <= newestFrom && !(isDead && isTtlDue(s, base, id))) {
+      settled.push(entry);
+      if (!mustStay(s, base, trim, id)) ids.push(id);
+    }
+  }
+  trim.leavers = { ids, aliases: aliasesOf(s, base, ids) };
+  unindexCounted(s, base, state, settled);
+  applyTrim(s, base, trim);
+}
+
+/** Applies the trim of a call in which jobs have `ended`. Upkeep catches up with default retention. @cold */
+export function trimAfter(s: Server, base: Bytes, trim: CountTrim, ended: Bytes[]): void {
+  applyTrim(s, base, trim);
+  if (trim.indexedMost > 0 && trim.occasion === AT_AN_ENDING) trimIndexed(s, base, trim, ended);
 }

@@ -17,7 +17,7 @@ async function checkServer(kind: ServerKind): Promise<void> {
 
 it("random programs keep what they should on the embedded engine", async () => {
   const met = await keptJobs.checkSeeds(randomSeeds(rounds(25)), memoryTarget(currentBuild()));
-  expect(met).toEqual(expect.arrayContaining(["prefetch", "crashed", "raised", "lowered"]));
+  expect(met).toEqual(expect.arrayContaining(["prefetch", "crashed", "raised", "lowered", "burst"]));
 });
 
 it("random programs keep what they should with Lua scripts", () => checkServer("lua"));
@@ -29,6 +29,7 @@ describe.skipIf(whyNoNative())(withReason("with the native module", whyNoNative(
 it.each([
   { fault: "a count deletes kept jobs", rules: ["keptJobsStay"] },
   { fault: "kept jobs stop a count", rules: ["countsStillBound"] },
+  { fault: "kept jobs outrun a count", rules: ["countsKeepUp"] },
   { fault: "a stored age applies only to later jobs", rules: ["raisedAgeApplies", "loweredAgeApplies"] },
 ] as const)("the checker finds that $fault", async ({ fault, rules }) => {
   const target = memoryTarget(await plantedBuild(fault));

@@ -1,6 +1,6 @@
 /**
  * Mixes jobs that ask to be kept with jobs that bring a small count, while workers prefetch and crash, a campaign is
- * cancelled, and the queue's stored age changes.
+ * cancelled, and the queue's stored age changes. Some programs end with more kept jobs than the trims can pass.
  */
 
 import type * as Api from "../../../../src/index.ts";
@@ -15,8 +15,8 @@ const SMALL_COUNT = 3;
 const CONCURRENCY = 4;
 const TAG = "campaign";
 
-/** No program runs for an hour, or has 500 jobs. */
-const KEEPING: readonly Api.Retention[] = [false, { age: "1h" }, { age: "1h", count: 500 }];
+/** No program runs for an hour, or has 5,000 jobs. */
+const KEEPING: readonly Api.Retention[] = [false, { age: "1h" }, { age: "1h", count: 5000 }];
 const COUNTING: readonly Api.Retention[] = [SMALL_COUNT, { age: "1h", count: SMALL_COUNT }];
 
 function programOf(seed: number, { unitMs }: Target) {
@@ -37,6 +37,9 @@ function programOf(seed: number, { unitMs }: Target) {
       fails: chance(0.3),
       isInCampaign: chance(0.1),
     })),
+    burst: chance(0.3)
+      ? { fails: chance(0.5), own: oneOf(...KEEPING), kept: int(500, 700), step: int(1, 4) }
+      : undefined,
   };
 }
 
@@ -133,6 +136,21 @@ async function run(program: Program, stage: Stage, check: Check): Promise<string
     check("raisedAgeApplies", (await existing(stored)) === stored.length, "jobs are gone before the raised age");
   }
   if (stored.length > 0 && (wasRaisedInTime || program.storedAge === "lowered")) met.add(program.storedAge);
+  if (program.burst !== undefined) {
+    const { fails, own, step } = program.burst;
+    const end = async (length: number, retention: Api.Retention) => {
+      const ended = await queue.addBulk(
+        Array.from({ length }, () => ({ name: "job", data: fails, opts: both(retention) })),
+      );
+      await until(isDrained);
+      return ended.map(({ id }) => ({ id, retention }));
+    };
+    kept.push(...(await end(program.burst.kept, own)));
+    const later: typeof jobs = [];
+    while (later.length < 4 * SMALL_COUNT) later.push(...(await end(step, SMALL_COUNT)));
+    check("countsKeepUp", (await existing(later)) <= 2 * SMALL_COUNT, "over twice a count stay behind kept jobs");
+    met.add("burst");
+  }
   check("keptJobsStay", (await existing(kept)) === kept.length, "jobs that asked to be kept are gone");
   return [...met];
 }

@@ -62,6 +62,52 @@ describe.each([
     expect(await Promise.all([kept, orders, pings].map(countLeft))).toEqual([80, 5, 1]);
     expect((await queue.doctor()).findings).toEqual([]);
   });
+
+  it.each([
+    { stock: 0, orders: 100, pings: 100, rounds: 6 },
+    { stock: 0, orders: 200, pings: 20, rounds: 6 },
+    { stock: 0, orders: 1000, pings: 1, rounds: 3 },
+    { stock: 1500, orders: 0, pings: 5, rounds: 4 },
+  ])("a count holds beside more kept jobs than its trims pass: %j", { tags: "slow" }, async (load) => {
+    const { queue, run, countLeft } = retentionWorld();
+    const kept = await run(name, load.stock, { [option]: false });
+    const pings: string[] = [];
+    for (let round = 0; round < load.rounds; round++) {
+      kept.push(...(await run(name, load.orders, { [option]: { age: "30d" } })));
+      pings.push(...(await run(name, load.pings, { [option]: 2 })));
+    }
+    expect(await Promise.all([kept, pings, pings.slice(-2)].map(countLeft))).toEqual([kept.length, 2, 2]);
+    expect((await queue.doctor()).findings).toEqual([]);
+  });
+
+  it("two counts that are behind each keep their own jobs", async () => {
+    const { run, countLeft } = retentionWorld();
+    await run(name, 800, { [option]: false });
+    const orders = await run(name, 8, { [option]: { age: "1h", count: 6 } });
+    const pings = await run(name, 4, { [option]: 1 });
+    expect(await Promise.all([orders, pings].map(countLeft))).toEqual([6, 1]);
+  });
+
+  it("a count that is behind keeps the newest jobs although later ones were removed", async () => {
+    const { queue, run, countLeft } = retentionWorld();
+    await run(name, 400, { [option]: false });
+    const pings: string[] = [];
+    const ping = async () => pings.push(...(await run(name, 1, { [option]: 3 })));
+    for (let round = 0; round < 3; round++) await ping();
+    for (const id of pings.splice(1)) await queue.remove(id);
+    await ping();
+    expect(await countLeft(pings)).toBe(2);
+    for (let round = 0; round < 3; round++) await ping();
+    expect(await Promise.all([pings, pings.slice(-3)].map(countLeft))).toEqual([3, 3]);
+  });
+
+  it("a damaged index stops no job from ending", async () => {
+    const { command, run, countLeft } = retentionWorld();
+    await run(name, 100, { [option]: false });
+    for (const part of ["counted", "counted_dead"]) await command("SET", `emq:{q}:gindex:${part}`, "x");
+    expect(await countLeft(await run(name, 1, { [option]: 3 }))).toBe(1);
+    expect(await command("ZCARD", "emq:{q}:active")).toBe(0);
+  });
 });
 
 it.each(RETENTIONS)("a count of 2 leaves the jobs that the queue keeps by %j at %i", async (retention, left) => {
