@@ -60,7 +60,7 @@ it("does not retry a job twice that dies again during the call", async () => {
 
 it("lets no plain job overtake a workflow in an ordered lane", async () => {
   const { world, queue, ran, add } = setup();
-  await queue.lane("account").ordered(true);
+  await queue.setLimits({ lanes: { ordered: true, onDead: "continue" } });
   const lane = { lane: "account", attempts: 1 };
   await add(12, lane, "before");
   await queue.add("workflow", "workflow", lane);
