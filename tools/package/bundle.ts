@@ -1,7 +1,8 @@
-/** Bundles the compiled modules into the ES modules of `dist/esm/`. Dependencies stay external. Nothing is minified. */
+/** Bundles the compiled modules into the ES modules of `dist/esm/`. Dependencies stay external. No name is minified. */
 
 import { basename, isAbsolute, join, relative, resolve } from "node:path";
-import { build, type ChunkingContext, type Plugin } from "rolldown";
+import { build, type ChunkingContext, type OutputChunk, type Plugin } from "rolldown";
+import { minifySync } from "rolldown/utils";
 import manifest from "../../package.json" with { type: "json" };
 import { ENTRY_POINTS, moduleOf } from "./entry-points.ts";
 
@@ -95,8 +96,14 @@ export async function bundle(): Promise<Map<string, string>> {
   const chunks = output.filter((file) => file.type === "chunk");
   const toDist = (fileName: string) => "../".repeat(fileName.split("/").length);
   return new Map(
-    chunks.map(({ fileName, code }) => [fileName, asLatin1(code).replaceAll(DIST_MARK, toDist(fileName))]),
+    chunks.map((chunk) => [chunk.fileName, asLatin1(codeOf(chunk)).replaceAll(DIST_MARK, toDist(chunk.fileName))]),
   );
+}
+
+/** The conformance scenarios lose their layout, which is a fifth of their size, because no program imports them. */
+function codeOf({ fileName, code, moduleIds }: OutputChunk): string {
+  const isScenarios = moduleIds.length > 0 && moduleIds.every((id) => moduleAt(id).startsWith("conformance/"));
+  return isScenarios ? minifySync(fileName, code, { compress: false, mangle: false }).code : code;
 }
 
 /**
