@@ -97,6 +97,19 @@ export const LISTING_ROWS = {
     echomq: ({ queue }) => queue.getRetryingCount(),
     check: shows(everyJob),
   },
+  getHeldLaneCount: {
+    sizes: [100, 1000],
+    calls: 20,
+    async given(scene) {
+      await scene.queue.setLimits({ lanes: { ordered: true } });
+      await scene.fill((at) => ({ attempts: 1, lane: `account-${at}` }));
+      const worker = scene.worker(() => Promise.reject(new Error("Out of service")));
+      await until(worker, "failed", scene.size);
+      await worker.close();
+    },
+    echomq: ({ queue }) => queue.getHeldLaneCount(),
+    check: shows(everyJob),
+  },
   oldestPendingAge: {
     given: waiting,
     echomq: ({ queue }) => queue.oldestPendingAge(),

@@ -1,7 +1,7 @@
 /** The outbox on PostgreSQL. The server's CPU time includes that of the database's processes. */
 
 import { everyJob, leaves, stores } from "../checks.mjs";
-import { dataOf, JOB, QUEUE } from "../scene.mjs";
+import { dataOf, JOB, QUEUE, range } from "../scene.mjs";
 
 /** Creates new tables with `size` rows. */
 async function filled(scene) {
@@ -34,6 +34,22 @@ export const OUTBOX_ROWS = {
     check: stores(
       async ({ client }) => (await client.query("SELECT count(*) FROM echomq_outbox")).rows,
       ({ size, calls }) => size + calls,
+    ),
+  },
+  "Outbox.addBulk": {
+    ...USUAL,
+    isPerItem: true,
+    async echomq({ client, outbox, size }) {
+      await client.query("BEGIN");
+      await outbox.addBulk(
+        client,
+        range(size, (at) => ({ name: JOB, data: dataOf(at) })),
+      );
+      await client.query("COMMIT");
+    },
+    check: stores(
+      async ({ client }) => (await client.query("SELECT count(*) FROM echomq_outbox")).rows,
+      ({ size }) => 2 * size,
     ),
   },
   OutboxRelay: {

@@ -146,6 +146,11 @@ export const WORKER_ROWS = {
     echomq: ({ limiter }) => limiter.pauseFor(2 * HOUR_MS),
     check: stores(async ({ limiter }) => (await limiter.status()).pausedMs > HOUR_MS, true),
   },
+  "Limiter.resume": {
+    ...LIMITED,
+    echomq: ({ limiter }) => limiter.pauseFor(2 * HOUR_MS).then(() => limiter.resume()),
+    check: stores(async ({ limiter }) => (await limiter.status()).pausedMs, 0),
+  },
   limiters: { ...LIMITED, echomq: ({ queue }) => queue.limiters(), check: shows(({ size }) => size - 1) },
 };
 
