@@ -18,12 +18,13 @@ export const reminders = defineQueue("reminders", {
   jobs: { remind: { data: typed<Reminder>(), result: typed<string>() } },
 });
 
-export function createHandlers(send: (text: string, signal: AbortSignal) => Promise<void>) {
+/** `send` must pass `key` to its provider, which then drops a repeat. */
+export function createHandlers(send: (text: string, options: { key: string; signal: AbortSignal }) => Promise<void>) {
   return reminders.handlers({
-    async remind({ data }, { signal }) {
+    async remind({ id, data }, { signal }) {
       const time = Temporal.ZonedDateTime.from(data.startsAt).toPlainTime().toString({ smallestUnit: "minute" });
       const text = `${data.patient}, we expect you tomorrow at ${time}`;
-      await send(text, signal);
+      await send(text, { key: id, signal });
       return text;
     },
   });

@@ -67,6 +67,18 @@ export const EXAMPLE_CHECKS: readonly SampleCheck[] = [
     },
   },
   {
+    path: "examples/reminders",
+    claim: "a reminder is sent once",
+    async scenario({ world, provider, run, path }) {
+      const texts = provider("texts");
+      const send = (text: string, { key }: { key: string }) => texts.set(key, text);
+      await run(`${codeOf(`${path}/reminders.ts`)} new Worker(reminders, createHandlers(send));`, { send });
+      const data = { patient: "Ada", startsAt: "2027-03-28T09:30+02:00[Europe/Berlin]" };
+      await world.queue("reminders").addAndWait("remind", data);
+      expect(texts.effects).toEqual(["Ada, we expect you tomorrow at 09:30"]);
+    },
+  },
+  {
     path: "examples/steps.mjs",
     claim: "an order is charged once, and its child ships once",
     async scenario(tools) {
