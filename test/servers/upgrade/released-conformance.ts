@@ -63,18 +63,22 @@ function withReleasedKeyErrors(scenario: Scenario, oldCommands: typeof VERBS): S
   return { ...scenario, run };
 }
 
-/** These expect a fixed or estimated window, or that a change of algorithm resets a rate's usage. */
-const BEFORE_ROLLING_RATES = new Set([
-  "default_rate",
-  "limits_cost_time",
-  "numbers_round_arguments",
-  "ptake_cost",
-  "ptake_large_quota",
-  "turn_move_refund",
-]);
-
-/** These expect that a job which has started keeps its ID when it is replaced. */
-const BEFORE_NEW_IDS = new Set(["dedup_replace", "dedup_replace_lapsed"]);
+/** The scenarios that expect a rule which has changed, by that rule. The current suite has their successors. */
+const OUTDATED = Object.values({
+  "a window is fixed or estimated, and a new algorithm resets its usage": [
+    "default_rate",
+    "limits_cost_time",
+    "numbers_round_arguments",
+    "ptake_cost",
+    "ptake_large_quota",
+    "turn_move_refund",
+  ],
+  "a job that has started keeps its ID when it is replaced": ["dedup_replace", "dedup_replace_lapsed"],
+  "an ordered lane goes on after a death": ["ordered_release"],
+  "a full backlog skips an idle scheduler's occurrence": ["backlog_scheduler"],
+  "a kept job has no mark, and a count deletes it": ["keep_completed", "ttl_terms"],
+  "PADJUST refuses an empty pause": ["refuse_values"],
+}).flat();
 
 /** Returns the failures, the names of the scenarios that passed, and the commands and errors that none exercised. */
 export async function runReleasedScenarios() {
@@ -89,7 +93,7 @@ export async function runReleasedScenarios() {
   const port = new EnginePort({ engine, advance: (ms) => ports.clock.advance(ms) });
   const options = { queue: "conformance", exercised: nothingExercised() };
   const verdicts: (Runner.Verdict & { name: string })[] = [];
-  for (const scenario of SCENARIOS.filter(({ name }) => !BEFORE_ROLLING_RATES.has(name) && !BEFORE_NEW_IDS.has(name))) {
+  for (const scenario of SCENARIOS.filter(({ name }) => !OUTDATED.includes(name))) {
     const adapters = [withCurrentBounds, allowingNewArguments, withReleasedKeyErrors];
     const adapted = adapters.reduce((result, adapt) => adapt(result, oldCommands), scenario);
     const verdict = await runScenario(port, adapted, options);
