@@ -2,7 +2,11 @@
 
 const { mock, test } = require("node:test");
 
-require("./suite.cjs")(test, (action) => mock.fn(action), () => {
-  mock.timers.enable();
-  return () => mock.timers.reset();
-});
+require("./suite.cjs")(
+  test,
+  (action) => mock.fn(action),
+  () => {
+    mock.timers.enable();
+    return () => mock.timers.reset();
+  },
+);

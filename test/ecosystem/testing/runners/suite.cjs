@@ -51,7 +51,10 @@ const charging =
 module.exports = (test, mockFunction, fakeTimers) => {
   test("a world under fake timers", under(fakeTimers, useWorld));
 
-  test("a check under fake timers", under(fakeTimers, () => assertToldApart(charging, "lost-reply at order/pay/charge")));
+  test(
+    "a check under fake timers",
+    under(fakeTimers, () => assertToldApart(charging, "lost-reply at order/pay/charge")),
+  );
 
   test("a workflow with a mock function", () =>
     assertToldApart(
