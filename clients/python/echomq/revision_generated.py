@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"9a710021b38fc5f1"
+REVISION = b"ce91d94fe5443114"
