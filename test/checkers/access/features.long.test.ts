@@ -34,7 +34,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Cron jobs": ["scheduler", "overlap skip", "overlap queue", "missed runs"],
   "Declared limits": ["declared limits", "changed limits", "declared order"],
   Limiters: ["limiter", "limiterCost"],
-  Tenants: ["default lane limit", "default lane rate", "ordered by default", "slot fairness"],
+  Tenants: ["default lane limit", "default lane rate", "ordered by default", "continue after a death", "slot fairness"],
   Streams: ["stream writers"],
   "Stored events": ["stored events"],
 };
