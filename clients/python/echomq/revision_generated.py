@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"ce91d94fe5443114"
+REVISION = b"2807ba6f7d8c1a6d"
