@@ -27,12 +27,16 @@ function allowingNewArguments(scenario: Scenario, oldCommands: typeof VERBS): Sc
   return { ...scenario, run };
 }
 
-/** `refuse_values` sends one more than each maximum. Sends one more than the current maximum instead. */
+/**
+ * `refuse_values` sends one more than each maximum. Sends one more than the current maximum instead, and a word in
+ * place of an empty pause, which now lifts one.
+ */
 function withCurrentBounds(scenario: Scenario, oldCommands: typeof VERBS): Scenario {
   if (scenario.name !== "refuse_values") return scenario;
   const run: Scenario["run"] = (trial) => {
     const rejection = trial.rejection.bind(trial);
     trial.rejection = (command, keys, args) => {
+      if (command === "PADJUST" && args[0] === "") return rejection(command, keys, args.with(0, "never"));
       const beyond = (commands: typeof VERBS, at: number) => String(Number(commands[command].args[at]?.max) + 1);
       return rejection(
         command,
@@ -77,7 +81,6 @@ const OUTDATED = Object.values({
   "an ordered lane goes on after a death": ["ordered_release"],
   "a full backlog skips an idle scheduler's occurrence": ["backlog_scheduler"],
   "a kept job has no mark, and a count deletes it": ["keep_completed", "ttl_terms"],
-  "PADJUST refuses an empty pause": ["refuse_values"],
 }).flat();
 
 /** Returns the failures, the names of the scenarios that passed, and the commands and errors that none exercised. */
