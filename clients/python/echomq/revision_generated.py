@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"2807ba6f7d8c1a6d"
+REVISION = b"e51376b7b7abe581"

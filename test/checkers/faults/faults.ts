@@ -26,7 +26,7 @@ export const FAULTS = {
   ],
   "a waiting parent does not hold its lane": [["transition/flow/park.ts", "holdLane(s, base, id, lane);", ";"]],
   "the crash limit opens an ordered lane": [
-    ["transition/logic/retry/stalled.ts", "holdForDead(s, base, id, lane, policy.deadCount === 0);", ";"],
+    ["transition/logic/retry/stalled.ts", "holdForDead(s, base, id, group);", ";"],
   ],
   "a retried holder goes last": [
     ["transition/logic/revive/revive.ts", "goFirst(s, base, id, lane, fields[FINISHED.priority]);", ";"],

@@ -19,7 +19,7 @@ def apply(job):
     say(job.data)
 with Queue("models") as queue:
     for lane, data in [("a", "deposit"), ("a", "withdrawal"), ("b", "junk"), ("b", "after junk")]:
-        queue.add("apply", data, lane=lane, attempts=1, remove_on_fail=True)
+        queue.add("apply", data, lane=lane, attempts=1)
 Worker("models", apply).run()`;
 
 it("waits for a job's retry, which goes first", async (context) => {

@@ -6,7 +6,7 @@
  */
 
 import { beforeTimeout } from "../../../core/support/timeout-after.ts";
-import { DEAD_KEPT_FOR_POISON } from "../../../protocol/shared-values.ts";
+import { KEEP_ALL } from "../../../protocol/shared-values.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import type { Keep } from "../../command/retention-policy.ts";
 import { storedJob } from "../../job/job.ts";
@@ -29,9 +29,7 @@ export function diesOfCrashes({ workflow }: Attempt): boolean {
 
 /** Retention for jobs at the crash limit, extended so that `onPoison` can read them. */
 export function keepCrashed({ keepDead, onPoison }: WorkerSettings): Keep {
-  return keepDead.count === 0 && onPoison !== undefined
-    ? { count: DEAD_KEPT_FOR_POISON, ms: POISON_KEPT_MS }
-    : keepDead;
+  return keepDead.count === 0 && onPoison !== undefined ? { count: KEEP_ALL, ms: POISON_KEPT_MS } : keepDead;
 }
 
 /** Calls a worker's `onPoison` hook. */

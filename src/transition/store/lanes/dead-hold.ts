@@ -8,31 +8,24 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { clearField, isExclusive, readField, readFields, writeField } from "../jobs/job.ts";
 import { jobKey } from "../keys.ts";
-import { listAsDeadHeld, TRANSIENT_HOLDER, unmarkHolder, waitsForDead } from "./dead-holders.ts";
+import { listAsDeadHeld, waitsForDead } from "./dead-holders.ts";
 import { addBarrier, addHolder, dropBarrier, endHold, rankHeldLane, reopenLane } from "./lane-hold.ts";
 
 /**
- * Whether a job's death holds its lane. It does not if the job was cancelled or undone, if it is exclusive, or if
- * another job waits for it and so decides what its failure means.
+ * Lets a job that has just died hold its lane. It does not if it was deleted, cancelled or undone, if it is exclusive,
+ * or if another job waits for it and so decides what its failure means.
  *
  * @cold
  */
-export function holdsAtDeath(s: Server, base: Bytes, id: Bytes, lane: Bytes): boolean {
-  if (s.shared() || !waitsForDead(s, base, lane)) return false;
+export function holdForDead(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
+  if (s.shared() || !waitsForDead(s, base, lane)) return;
   const row = jobKey(base, id);
+  const [state, token, opts] = readFields(s, row, ["state", "attempts", "opts"]);
+  if (state !== "dead" || token === false || isExclusive(opts)) return;
   for (const field of readFields(s, row, ["parent", "awaited_by", "cancel", "withdrawn", "clean_up"])) {
-    if (field !== false) return false;
+    if (field !== false) return;
   }
-  return !isExclusive(readField(s, row, "opts"));
-}
-
-/** Lets a job that has just died hold its lane, if it must. One that `isTransient` is kept only for that. @cold */
-export function holdForDead(s: Server, base: Bytes, id: Bytes, lane: Bytes, isTransient: boolean): void {
-  if (!holdsAtDeath(s, base, id, lane)) return;
-  const row = jobKey(base, id);
-  const [state, token] = readFields(s, row, ["state", "attempts"]);
-  if (state !== "dead" || token === false) return;
-  writeField(s, row, "holds_lane", isTransient ? TRANSIENT_HOLDER : "1");
+  writeField(s, row, "holds_lane", "1");
   addHolder(s, base, id, lane);
   addBarrier(s, base, id, lane, token);
   listAsDeadHeld(s, base, lane);
@@ -40,8 +33,9 @@ export function holdForDead(s: Server, base: Bytes, id: Bytes, lane: Bytes, isTr
 
 /** Opens the lane that a dead job holds, and returns whether there is one. @cold */
 export function endDeadHold(s: Server, base: Bytes, id: Bytes): boolean {
-  const lane = readField(s, jobKey(base, id), "group");
-  return lane !== false && unmarkHolder(s, base, id) && endHold(s, base, id, lane);
+  const row = jobKey(base, id);
+  const lane = readField(s, row, "group");
+  return lane !== false && clearField(s, row, "holds_lane") && endHold(s, base, id, lane);
 }
 
 /**

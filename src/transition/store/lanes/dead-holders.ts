@@ -7,17 +7,13 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { expireAt } from "../finished/finished.ts";
-import { clearField, readField, readFields } from "../jobs/job.ts";
-import { expiryKey, heldLanesKey, jobKey } from "../keys.ts";
+import { readFields } from "../jobs/job.ts";
+import { heldLanesKey, jobKey } from "../keys.ts";
 import { hasSetting } from "../settings.ts";
 import { limitSetAside } from "./exclusive-jobs.ts";
 import { followsDefaultOrder, hasInternalName, storedFlags } from "./lane-defaults.ts";
 import { laneDepth } from "./lane-jobs.ts";
 import { hasOwnOrder } from "./lane-settings.ts";
-
-/** The `holds_lane` of a job that its retention would have deleted at its death. */
-export const TRANSIENT_HOLDER = "transient";
 
 /** Whether a lane is ordered and waits for its dead jobs. A singleton job at its head does not change that. @cold */
 export function waitsForDead(s: Server, base: Bytes, lane: Bytes): boolean {
@@ -32,19 +28,6 @@ export function waitsForDead(s: Server, base: Bytes, lane: Bytes): boolean {
 export function isDeadHolder(s: Server, base: Bytes, id: Bytes): boolean {
   const [state, lane, mark] = readFields(s, jobKey(base, id), ["state", "group", "holds_lane"]);
   return state === "dead" && lane !== false && mark !== false && waitsForDead(s, base, lane);
-}
-
-/**
- * Clears a dead job's `holds_lane`, and returns whether it had one. The next sweep deletes a transient holder. @cold
- */
-export function unmarkHolder(s: Server, base: Bytes, id: Bytes): boolean {
-  const row = jobKey(base, id);
-  const mark = readField(s, row, "holds_lane");
-  if (!clearField(s, row, "holds_lane")) return false;
-  if (mark !== TRANSIENT_HOLDER) return true;
-  const type = s.holds(expiryKey(base));
-  if (type === "zset" || type === "none") expireAt(s, base, id, s.now());
-  return true;
 }
 
 /** Whether `gheld` lists a lane as held by a dead job. */

@@ -35,7 +35,7 @@ export function programOf(seed: number, { unitMs }: Target) {
     /** Otherwise each lane is ordered by a setting of its own, and other lanes can be prefetched. */
     isOrderedByDefault: chance(),
     continues: chance(0.15),
-    keptDead: oneOf(1, undefined, 0),
+    keptDead: oneOf(1, undefined),
     concurrency: int(1, 6),
     /** Quick jobs, of which every tenth is rejected. They make workers prefetch and trim the dead jobs. */
     backlog: oneOf(0, 40, 200),

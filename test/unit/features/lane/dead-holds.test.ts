@@ -60,8 +60,7 @@ describe("which deaths hold a lane", () => {
     ["an UnrecoverableError in a step", (_, { step }) => step.run("a", reject), {}, false],
     ["a workflow that was undone", undone, {}, false],
     ["a deadline", fail, { attempts: 9, backoff: "1h", deadline: "10s" }, false],
-    ["a job that is not kept", fail, { removeOnFail: true }, true],
-    ["a workflow that is not kept", (_, { step }) => step.run("a", fail, { attempts: 1 }), { removeOnFail: 0 }, true],
+    ["a job that is not kept", fail, { removeOnFail: true }, false],
     ["a singleton job", fail, { lane: undefined, deduplication: { id: "a", policy: "singleton" } }, false],
   ])("%s", async (_, head, opts, holds) => {
     const { queue, done, pair } = await setup(head);
@@ -211,43 +210,6 @@ describe("the end of a hold", () => {
     await pair();
     await queue.obliterate({ force: true });
     expect(await queue.getHeldLaneCount()).toBe(0);
-  });
-});
-
-describe("a holder that asks not to be kept", () => {
-  it.each<[string, (queue: Queue, id: string) => Promise<unknown>]>([
-    ["cancel", (queue, id) => queue.cancel(id)],
-    ["cancelJobs", (queue) => queue.cancelJobs({ name: "head" })],
-    ["onDead", (queue) => queue.setLimits({ lanes: { onDead: "continue" } })],
-    ["no order for this lane", (queue) => queue.lane("a").ordered(false)],
-    ["a higher limit", (queue) => queue.lane("a").limit(2)],
-  ])("is deleted after %s, and one that is kept stays", async (_, open) => {
-    for (const removeOnFail of [true, false]) {
-      const { world, queue, done, pair } = await setup();
-      const { head } = await pair({ removeOnFail });
-      expect(done).toEqual([]);
-      await open(queue, head);
-      await world.advance("2m");
-      expect([done, (await queue.getOverview()).counts.dead]).toEqual([[2], Number(!removeOnFail)]);
-    }
-  });
-
-  it("is deleted at once if it holds nothing", async () => {
-    const { world, queue, add } = await setup();
-    await queue.lane("b").ordered(false);
-    await add("reject", 1, { removeOnFail: true });
-    await add("head", 2, { removeOnFail: true, lane: "b" });
-    await world.advance("10ms");
-    expect((await queue.getOverview()).counts).toMatchObject({ dead: 0, pending: 0, active: 0 });
-  });
-
-  it("holds until its age, if it has one", async () => {
-    const { world, done, pair } = await setup();
-    await pair({ removeOnFail: { age: "1h", count: 0 } });
-    await world.advance("50m");
-    expect(done).toEqual([]);
-    await world.advance("11m");
-    expect(done).toEqual([2]);
   });
 });
 

@@ -240,25 +240,6 @@ describe("a dead job", () => {
     expect(await world.jobs.getState(QUEUE, id)).toBe("absent");
     await world.closeAll();
   });
-
-  test.each([undefined, () => {}])(
-    "that crashed stays while it holds its lane, with the onPoison %s",
-    async (onPoison) => {
-      const { world, queue } = setup();
-      await queue.lane("a").ordered(true);
-      const { id } = await queue.add("a", 1, { lane: "a" });
-      await queue.add("a", 2, { lane: "a" });
-      await world.jobs.turn(QUEUE, { worker: "gone", leaseMs: 100, want: 1 });
-      const done: unknown[] = [];
-      world.worker(({ data }) => void done.push(data), { crashLimit: 1, removeOnFail: true, onPoison });
-      await world.advance(200_000);
-      expect([done, await queue.getState(id)]).toEqual([[], "dead"]);
-      await queue.cancel(id);
-      await world.advance(62_000);
-      expect([done, await queue.getState(id)]).toEqual([[2], "absent"]);
-      await world.closeAll();
-    },
-  );
 });
 
 describe("a worker's TURN calls", () => {
