@@ -256,8 +256,9 @@ export function asEchoMQError(error: unknown): EchoMQError {
 
 /** Returns the range between two timestamps, inclusive. Throws `invalid_window`. */
 export function windowRange(from: PointInTime, to: PointInTime): ReadRange {
-  if (instant(to, "to") < instant(from, "from")) {
-    const end = new Date(Number(to)).toISOString();
+  const endMs = instant(to, "to");
+  if (endMs < instant(from, "from")) {
+    const end = new Date(endMs).toISOString();
     throw new EchoMQError("invalid_window", `The window's end, ${end}, must not be before its start`);
   }
   return { from: windowFloor(from), to: windowCeiling(to) };

@@ -140,6 +140,8 @@ describe("reading", () => {
 
   it.each([
     [NOW, NOW - 1],
+    [NOW, Temporal.Instant.fromEpochMilliseconds(NOW - 1)],
+    [NOW, new Date(NOW - 1).toISOString() as never],
     [new Date(Number.NaN), NOW],
     ["2025-01-01" as never, NOW],
     [NOW, Number.POSITIVE_INFINITY],
