@@ -13,15 +13,13 @@ from concurrent.futures import BrokenExecutor
 from contextlib import suppress
 from subprocess import CalledProcessError, TimeoutExpired
 
-from .errors import is_unrecoverable
+from .errors import DEPTH_MAX, MEMBERS_MAX, is_unrecoverable
 
 SIGNAL_LAG_SECONDS = 0.5
 """How much later than a program's end its worker may learn of the same signal."""
 EXIT_CODES = {-signal.SIGINT, -signal.SIGTERM, 130, 143, 0xC000013A}
 """The last is that of Ctrl-C on Windows."""
 SIGNAL_NAMES = re.compile(r"\bSIG(?:INT|TERM)\b|\breceived signal (?:2|15)\b")
-DEPTH_MAX = 5
-MEMBERS_MAX = 10
 
 
 def is_interruption(error: BaseException, is_stopping: Callable[[], bool]) -> bool:

@@ -1,5 +1,6 @@
 /** Presents the jobs of a batch to a limiter as one caller. */
 
+import { onAbort } from "../../../core/support/abort.ts";
 import type { Signal } from "../../../core/support/signal.ts";
 import { CALLER_RUN, type CallerRun } from "../../permits/limiter-host.ts";
 import type { Context } from "../handler/context.ts";
@@ -24,12 +25,10 @@ export function batchCaller(contexts: readonly Context[]): CallerRun | undefined
 function afterAll(signals: readonly Signal[]): Signal {
   const controller = new AbortController();
   let left = signals.length;
-  const onAbort = (signal: Signal): void => {
-    if (--left === 0) controller.abort(signal.reason);
-  };
   for (const signal of signals) {
-    if (signal.aborted) onAbort(signal);
-    else signal.addEventListener("abort", () => onAbort(signal), { once: true });
+    onAbort(signal, () => {
+      if (--left === 0) controller.abort(signal.reason);
+    });
   }
   return controller.signal;
 }

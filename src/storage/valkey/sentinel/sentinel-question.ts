@@ -21,10 +21,10 @@ export interface SentinelAnswer {
 export async function askSentinel(
   runCommand: RunCommand,
   name: string,
-  onEpochRefused?: (error: unknown) => void,
+  onEpochRefused: (error: unknown) => void = () => {},
 ): Promise<SentinelAnswer | undefined> {
   const [fields, address] = await Promise.all([
-    runCommand(["SENTINEL", "MASTER", bytesOf(name)]).catch(onEpochRefused ?? ((): void => {})),
+    runCommand(["SENTINEL", "MASTER", bytesOf(name)]).catch(onEpochRefused),
     runCommand(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", bytesOf(name)]),
   ]);
   const primary = addressOf(address);
