@@ -79,7 +79,7 @@ export async function callWithPermits<Result>(
   }
 }
 
-/** Keeps a function that outlives its job from holding its permits for ever. Returns a function that stops watching. */
+/** Keeps a function that outlives its job from holding its permits forever. Returns a function that stops watching. */
 function limitHangingCall(run: CallerRun, permits: readonly Permit[]): () => void {
   const onStop = (inMs: number): void => {
     for (const permit of permits) permit.endAfterLease(inMs);
