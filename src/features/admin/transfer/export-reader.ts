@@ -5,6 +5,7 @@
  */
 
 import { exceededJsonLimit } from "../../../core/support/json-limits.ts";
+import { unlessThrown } from "../../../core/support/unless-thrown.ts";
 import { type Bytes, bytesFrom, textOf, utf8Of } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { isValidQueue } from "../../../protocol/key.ts";
@@ -122,7 +123,9 @@ class ExportValidator {
       this.#summary = { header, trailer: this.#readTrailer(line.trailer, crc32(sealed, crc)) };
     } else if (line.kind === "queue") {
       const queue = textOf(line.queue);
-      if (!header.queues.some((known) => known.queue === queue)) throw this.#bad("format", "names an unknown queue");
+      if (!header.queues.some((known) => known.queue === queue)) {
+        throw this.#bad("format", `names the queue ${quote(queue)}, which the first line does not list`);
+      }
       this.#queue = queue;
       this.#suffix = undefined;
     } else {
@@ -150,7 +153,7 @@ class ExportValidator {
     if (line !== undefined) return line;
     if (bytes.includes(CARRIAGE_RETURN)) throw this.#bad("format", "has CR line endings instead of LF or CRLF");
     if (saved.at(-1) !== LINE_FEED) throw this.#bad("cut", "is cut off");
-    throw this.#bad("format", "is not a valid export line");
+    throw this.#bad("format", whyInvalid(bytes));
   }
 
   #readHeader(line: Record<string, unknown>): ExportHeader {
@@ -158,15 +161,17 @@ class ExportValidator {
     if (this.#header !== undefined || format !== EXPORT_FORMAT) {
       throw this.#bad("format", "is not the first line of an export");
     }
+    if (!isCount(version)) throw this.#badMember("header", "version");
     if (version !== EXPORT_VERSION) {
       const message = `has format version ${quote(version)}, but this package reads ${EXPORT_VERSION}`;
       throw this.#bad("version", message);
     }
     const named = namedQueues(queues, ["jobs"]);
-    const isRight = typeof wire === "string" && typeof id === "string" && /^[0-9a-f]{1,64}$/.test(id);
-    if (!isRight || !isCount(exportedAt) || named === undefined || typeof nodes !== "object" || nodes === null) {
-      throw this.#bad("format", "has an incomplete header");
-    }
+    if (typeof wire !== "string") throw this.#badMember("header", "wire");
+    if (typeof id !== "string" || !/^[0-9a-f]{1,64}$/.test(id)) throw this.#badMember("header", "id");
+    if (!isCount(exportedAt)) throw this.#badMember("header", "exportedAt");
+    if (named === undefined) throw this.#badMember("header", "queues");
+    if (typeof nodes !== "object" || nodes === null) throw this.#badMember("header", "nodes");
     const marks = new Map(Object.entries(nodes).map(([node, mark]) => [Number(node), Number(mark)]));
     return { wire, id, exportedAt, queues: named, nodes: marks };
   }
@@ -174,9 +179,9 @@ class ExportValidator {
   #readTrailer(line: Record<string, unknown>, crc: number): ExportTrailer {
     const { end, queues, lines, crc32: sum, isExact } = line;
     const totals = namedQueues(queues, ["keys", "jobs"]);
-    if (end !== true || totals === undefined || typeof isExact !== "boolean") {
-      throw this.#bad("format", "has an incomplete trailer");
-    }
+    if (end !== true) throw this.#badMember("trailer", "end");
+    if (totals === undefined) throw this.#badMember("trailer", "queues");
+    if (typeof isExact !== "boolean") throw this.#badMember("trailer", "isExact");
     if (lines !== this.#line - this.#blankLines - 1) throw this.#bad("cut", `expects ${quote(lines)} preceding lines`);
     if (sum !== crcText(crc)) {
       throw this.#bad(
@@ -187,11 +192,26 @@ class ExportValidator {
     return { queues: totals, isExact };
   }
 
+  #badMember(kind: "header" | "trailer", member: string): EchoMQError {
+    return this.#bad("format", `is a ${kind} whose "${member}" is missing or invalid`);
+  }
+
   #bad(reason: string, text: string): EchoMQError {
     return new EchoMQError("bad_export", `Line ${this.#line} ${text}: export again, or fetch the file again`, {
       details: { line: this.#line, reason },
     });
   }
+}
+
+/** Says why a line cannot be parsed. It leaves out the message of `JSON.parse`, which would quote a job's data. */
+function whyInvalid(line: Uint8Array): string {
+  if (line[0] !== OPEN_BRACE) {
+    const [first] = textOf(bytesFrom(line.subarray(0, 4)));
+    return `starts with ${quote(first)}, but each line of an export is one JSON object`;
+  }
+  return unlessThrown((): unknown => JSON.parse(textOf(bytesFrom(line)))) === undefined
+    ? "is not valid JSON, so the file was edited or reformatted"
+    : "is JSON, but not a header, queue, key or trailer of an export";
 }
 
 /** Parses a list of queues with counts. Returns `undefined` if it is malformed. */

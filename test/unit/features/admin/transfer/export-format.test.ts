@@ -112,19 +112,28 @@ describe("a file", () => {
     ["is not the first line", 1, "format", fileOf([QUEUE])],
     ["is not the first line", 2, "format", fileOf([header(), header()])],
     ["is not the first line", 1, "format", fileOf([header({ format: "other" })])],
-    ["names an unknown queue", 2, "format", fileOf([header(), { queue: "other" }])],
+    [
+      'names the queue "other", which the first line does not list',
+      2,
+      "format",
+      fileOf([header(), { queue: "other" }]),
+    ],
     ["has a key before the name of its queue", 2, "format", fileOf([header(), ROW])],
     ["continues a key", 4, "format", fileOf([header(), QUEUE, PENDING, more])],
     ["continues a key", 5, "format", fileOf([header(), QUEUE, ROW, QUEUE, more])],
     ["has CR line endings", 1, "format", FILE.replaceAll("\n", "\r")],
-    ["is not a valid export line", 1, "format", "[1]\n"],
+    ['starts with "[", but each line of an export is one JSON object', 1, "format", `[\n${FILE}]\n`],
+    ['starts with "é", but each line', 1, "format", `été\n${FILE}`],
+    ["is not valid JSON, so the file was edited or reformatted", 1, "format", FILE.replace("}\n", "},\n")],
+    ["is JSON, but not a header, queue, key or trailer of an export", 1, "format", '{"to":"a"}\n'],
+    ["has format version 2, but this package reads 1", 1, "version", fileOf([header({ version: 2 })])],
     ["is cut off", 5, "cut", FILE.slice(0, -5)],
     ["is the last", 1, "cut", `${JSON.stringify(header())}\n`],
     ["expects 2 preceding lines", 2, "cut", fileOf([header()], { lines: 2 })],
     ["records the checksum", 5, "checksum", FILE.replace('"p"', '"x"')],
-    ["has an incomplete trailer", 2, "format", fileOf([header()], { end: 1 })],
-    ["has an incomplete trailer", 2, "format", fileOf([header()], { isExact: "yes" })],
-    ["has an incomplete trailer", 2, "format", fileOf([header()], { queues: QUEUES })],
+    ['is a trailer whose "end" is missing or invalid', 2, "format", fileOf([header()], { end: 1 })],
+    ['is a trailer whose "isExact" is', 2, "format", fileOf([header()], { isExact: "yes" })],
+    ['is a trailer whose "queues" is', 2, "format", fileOf([header()], { queues: QUEUES })],
   ])("is rejected: %s (line %i, %s)", async (problem, line, reason, text) => {
     const error = await errorOf(() => verify(text));
     expect(error).toMatchObject({ code: "bad_export", details: { line, reason } });
@@ -137,9 +146,11 @@ describe("a file", () => {
     ...[null, 7].map((nodes) => ({ nodes })),
     ...[{}, [null], ["q"], [{ jobs: 1 }], [QUEUE]].map((queues) => ({ queues })),
     ...[7, "", "{q}"].map((queue) => ({ queues: [{ queue, jobs: 1 }] })),
+    ...["1", null].map((version) => ({ version })),
     { wire: 4 },
   ])("is rejected if its header has %j", async (change) => {
-    await expect(verify(fileOf([header(change)]))).rejects.toThrow("Line 1 has an incomplete header");
+    const problem = `Line 1 is a header whose "${Object.keys(change)}" is missing or invalid`;
+    await expect(verify(fileOf([header(change)]))).rejects.toThrow(problem);
   });
 
   it("is rejected as soon as its first line exceeds 16 MiB", async () => {
