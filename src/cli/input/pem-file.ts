@@ -20,6 +20,7 @@ export function readPemFile(flag: string, path: string, kind: "CERTIFICATE" | "P
   // Text that was copied from JSON or YAML has escaped line breaks, quotes or indentation.
   const pem = ascii.replaceAll(/(?:\\r)?\\n/g, "\n").replaceAll(/^[ "']+|["']+$/gm, "");
   const invalid = (why: string) => new CliError("usage", `the ${flag} file ${why}`);
+  if (/^(?:\xef\xbb\xbf)?\s*$/.test(text)) throw invalid("is empty");
   const labels = [...pem.matchAll(/^-----BEGIN ([A-Z\d ]+)-----/gm)].map((match) => match[1] ?? "");
   if (labels.length === 0) throw invalid("is not in PEM format. Convert DER and PKCS #12 files with openssl");
   if (!labels.some((label) => label.endsWith(kind))) throw invalid(`has no ${kind} block, only ${labels[0]}`);

@@ -93,6 +93,7 @@ describe("a PEM file", () => {
     ["has no PRIVATE KEY block, only CERTIFICATE", certificate],
     ["larger than", Buffer.alloc(5 * 2 ** 20)],
     ["is encrypted", block("ENCRYPTED PRIVATE KEY")],
+    ["is empty", "\uFEFF\r\n"],
     ["not in PEM format", Buffer.from("308201", "hex")],
   ])("is rejected as a key with %j", async (cause, content) => {
     await writeFile(file, content);

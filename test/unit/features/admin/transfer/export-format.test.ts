@@ -149,7 +149,7 @@ describe("a file", () => {
     ...["1", null].map((version) => ({ version })),
     { wire: 4 },
   ])("is rejected if its header has %j", async (change) => {
-    const problem = `Line 1 is a header whose "${Object.keys(change)}" is missing or invalid`;
+    const problem = `Line 1 is a header whose "${Object.keys(change)[0]}" is missing or invalid`;
     await expect(verify(fileOf([header(change)]))).rejects.toThrow(problem);
   });
 
