@@ -46,9 +46,9 @@ def _is_stopped_program(error: BaseException, depth: int = 0) -> bool:
         return True
     if isinstance(error, CalledProcessError) and error.returncode in EXIT_CODES:
         return True
-    with suppress(Exception):  # An exception's `__str__` may raise.
+    with suppress(BaseException):  # An exception's `__str__` may raise anything.
         if SIGNAL_NAMES.search(f"{error} {getattr(error, 'stderr', '')}"):
             return True
     members = error.exceptions[:MEMBERS_MAX] if isinstance(error, BaseExceptionGroup) else ()
-    inner = (*members, error.__cause__ or error.__context__)
+    inner = (*members, error.__context__ if error.__cause__ is None else error.__cause__)
     return any(_is_stopped_program(each, depth + 1) for each in inner if each is not None)
