@@ -85,6 +85,8 @@ it("reports no findings in a busy queue, and disturbs no job", async () => {
   load.isEnough = true;
   await adding;
   expect(findings).toEqual([]);
+  // The dead job 606 holds the ordered lane.
+  await queue.setLimits({ lanes: { onDead: "continue" } });
   while ((await endedJobs(queue)) < load.added)
     expect(await inspectQueue(looking, QUEUE)).toMatchObject({ findings: [] });
   await Promise.all(workers.map((worker) => worker.close()));
