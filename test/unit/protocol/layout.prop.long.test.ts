@@ -34,6 +34,7 @@ const strictServer = {
   branded: (text: string) => isValidId(text),
   name: (text: string) => /^[^{}\0]{1,256}$/.test(text),
   char: (text: string, at: number) => text.charAt(at),
+  permits: () => true,
 } as unknown as Server;
 
 async function setup(command: Verb): Promise<{ shape: VerbShape; check: Check }> {
