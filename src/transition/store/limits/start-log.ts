@@ -112,6 +112,19 @@ export function dropExpired(s: Server, log: StartLog): void {
   log.oldestAt = log.openedAt;
 }
 
+/**
+ * About how long ago the oldest start that counts was claimed. A closed group has only its last start, which is dated
+ * later if it was prefetched. That is assumed while the log's latest start was prefetched too.
+ *
+ * @cold
+ */
+export function loggedMs(s: Server, log: StartLog): number {
+  const ms = s.now() - log.oldestAt;
+  if (log.closed === "") return Math.max(0, ms);
+  const lateMs = log.lastAt > s.now() ? PREFETCH_WINDOW_MS : 0;
+  return Math.max(0, ms + lateMs + Math.floor(log.duration / GROUPS));
+}
+
 /** Counts units that start at the time `at`, or earlier. @cold */
 export function addToLog(s: Server, log: StartLog, units: number, at: number): void {
   const from = Math.min(at, s.now());

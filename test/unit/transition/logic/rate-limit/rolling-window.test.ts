@@ -191,3 +191,26 @@ it("a short window spares fewer jobs for prefetch, because they count for many d
   const q = await claimScene({ rate: { max: 100, duration: "25ms" } }, jobsOf("", 20));
   expect((await q.turn(1, "p", 1, 19, 0, "i", 1, 200)).jobs).toHaveLength(5);
 });
+
+describe.each([
+  ["prefetched", (q, count) => q.turn(1, "p", 1, count - 1, 0, "i", 1, 200)],
+  ["not prefetched", (q, count) => q.turn(count)],
+])("after claims that were %s", (_, claim) => {
+  // Half of this rate is one job in 20 ms, and a group of starts closes after 100 ms.
+  const open = () => claimScene({ rate: { max: 160, duration: 1600 } }, jobsOf("", 40));
+  const prefetch = async (q: ClaimScene) => (await q.turn(1, "p", 1, 20, 0, "i", 1, 200)).jobs.length - 1;
+
+  it("prefetch has the rest of half the rate", async () => {
+    const q = await open();
+    await claim(q, 6);
+    expect(await prefetch(q)).toBe(3);
+  });
+
+  it("prefetch goes on when their group closes", async () => {
+    const q = await open();
+    await claim(q, 6);
+    q.clock.shift(100);
+    await claim(q, 4);
+    expect(await prefetch(q)).toBe(9);
+  });
+});
