@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"8d7b084ddcdfc27d"
+REVISION = b"6c60d038bbc10454"

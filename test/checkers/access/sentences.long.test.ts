@@ -181,9 +181,9 @@ describe("a producer", () => {
     workerOf("default", { removeOnComplete: true });
     for (const [at, place] of PLACES.entries()) {
       expect(await producer.addAndWait("done", 1, { opts: place })).toBe(7);
-      await expect(producer.addAndWait("fails", 1, { opts: place })).rejects.toMatchObject({ code: "job_failed" });
       await producer.add("done", 1, { ...place, jobId: `order-${at}`, keepResult: "1m" });
       expect(await producer.result(`order-${at}`)).toBe(7);
+      await expect(producer.addAndWait("fails", 1, { opts: place })).rejects.toMatchObject({ code: "job_failed" });
     }
     const { id } = await producer.add("done", 1, { delay: "1h" });
     await expect(producer.result(id, { timeout: 20 })).rejects.toMatchObject({ code: "result_timeout" });
@@ -216,6 +216,10 @@ describe("a producer", () => {
         await producer.add("done", 1, { ...place, jobId, replaceFinished: true, delay: "1h" });
         expect(await producer.cancel(jobId)).toBe("removed");
       }
+      const holder = await reaches(admin, (await producer.add("fails", 1, { lane: "ordered" })).id, "dead");
+      const behind = await producer.add("done", 1, { lane: "ordered" });
+      await producer.cancel(holder);
+      await reaches(admin, behind.id, "completed");
     },
   );
 
@@ -424,6 +428,7 @@ describe("with steps", () => {
 /** Adds a job in each state and place, with and without steps. Returns their IDs by state. */
 async function fill(admin: Queue) {
   const worker = workerOf("default", { concurrency: 9 });
+  await admin.setLimits({ lanes: { onDead: "continue" } });
   const ids = { completed: [], dead: [], waiting: [], scheduled: [], pending: [] } as Record<string, string[]>;
   for (const place of PLACES) {
     ids["completed"]!.push(await reaches(admin, (await admin.add("done", 1, place)).id, "completed"));
@@ -588,7 +593,7 @@ describe("lasting history", () => {
   );
 
   sentence(
-    "A producer that cancels or removes jobs ends them",
+    "A producer that cancels, replaces or removes jobs ends them",
     ["Replacing jobs", "Waiting for results", "Lasting history", "Cancelling with history"],
     async (admin) => {
       const producer = closing(new Queue(mail, { ...as("producer"), history: false }));
