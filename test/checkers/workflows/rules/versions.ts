@@ -256,13 +256,19 @@ function hasGoneOn(facts: Facts, run: Run): boolean {
   // loses its job before then has stored nothing, so only what follows that write shows that it happened.
   if (isImplied) {
     const hasLostJob = facts.all("lease lost").some((lost) => lost.job === job.id && lost.worker === run.worker);
-    const isSuspended = suspend !== undefined && !hasLostJob;
+    const isSuspended = suspend !== undefined && !hasLostJob && !mayBeRequeuedBefore(facts, run, suspend);
     return job.allSteps
       .filter(({ node }) => isLeaf(node))
       .flatMap((step) => [...step.gots, ...step.executions, ...(isSuspended ? step.asks : [])])
       .some((event) => event.run === run);
   }
   return startedOn !== undefined;
+}
+
+/** A shutdown that reaches its deadline puts the job back, and the server then rejects the run's writes. */
+function mayBeRequeuedBefore(facts: Facts, { worker }: Run, event: Seen<"suspend">): boolean {
+  const isClosing = facts.all("closing").some((closing) => closing.worker === worker && closing.n < event.n);
+  return isClosing && facts.all("exit").some((exit) => exit.worker === worker && exit.how === "cut");
 }
 
 /** When a run received its job's cancellation. In a race, the same error can mean a defeat. */
