@@ -192,7 +192,7 @@ it("a short window spares fewer jobs for prefetch, because they count for many d
   expect((await q.turn(1, "p", 1, 19, 0, "i", 1, 200)).jobs).toHaveLength(5);
 });
 
-describe.each([
+describe.each<[string, (q: ClaimScene, count: number) => Promise<unknown>]>([
   ["prefetched", (q, count) => q.turn(1, "p", 1, count - 1, 0, "i", 1, 200)],
   ["not prefetched", (q, count) => q.turn(count)],
 ])("after claims that were %s", (_, claim) => {
