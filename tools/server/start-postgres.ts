@@ -1,4 +1,4 @@
-/** Starts a PostgreSQL server with default settings on a Unix socket, for tests and benchmarks. */
+/** Starts a PostgreSQL server on a Unix socket, for tests and benchmarks. */
 
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -35,8 +35,19 @@ function serverUser(): { uid: number; gid: number } | undefined {
   return process.getuid?.() === 0 ? { uid: id("-u"), gid: id("-g") } : undefined;
 }
 
-/** Its data is deleted when it stops, unless it is in `keptFolder`: an absolute path that any user can reach. */
-export async function startPostgres(keptFolder?: string): Promise<Postgres> {
+/**
+ * Starts a server that never waits for the disk. Crash recovery otherwise syncs every file of every database, which
+ * takes minutes on a slow disk. `crash` loses the same commits either way, because the operating system keeps running.
+ */
+export function startTestPostgres(): Promise<Postgres> {
+  return startPostgres(undefined, "-c fsync=off");
+}
+
+/**
+ * Benchmarks leave the settings at their defaults. The data is deleted when the server stops, unless it is in
+ * `keptFolder`: an absolute path that any user can reach.
+ */
+export async function startPostgres(keptFolder?: string, settings = ""): Promise<Postgres> {
   const bin = await findBinaries();
   const folder = keptFolder ?? mkdtempSync(join(tmpdir(), "echomq-pg-"));
   mkdirSync(folder, { recursive: true });
@@ -51,7 +62,8 @@ export async function startPostgres(keptFolder?: string): Promise<Postgres> {
     detached: true,
     stdio: ["pipe", "ignore", "ignore"],
   });
-  const start = () => exec("pg_ctl", ["start", "-l", join(folder, "log"), "-o", `-h '' -k '${folder}'`], options);
+  const flags = `-h '' -k '${folder}' ${settings}`;
+  const start = () => exec("pg_ctl", ["start", "-l", join(folder, "log"), "-o", flags], options);
   const stop = async () => {
     watcher.stdin.end();
     await once(watcher, "exit");

@@ -6,7 +6,7 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { afterAll, onTestFinished } from "vitest";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import type { TestDatabase } from "../../support/history/databases.ts";
 import { installPackages } from "../../support/install-packages.ts";
 
@@ -19,7 +19,7 @@ export const NODE_PATH = join(LIBRARIES, "node_modules");
 export async function usePostgres() {
   installPackages(LIBRARIES);
   const pg = createRequire(join(LIBRARIES, "package.json"))("pg");
-  const server = await startPostgres();
+  const server = await startTestPostgres();
   afterAll(() => server.stop());
   let count = 0;
 

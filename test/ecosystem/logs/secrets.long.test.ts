@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { installPackages } from "../../support/install-packages.ts";
 import { serve } from "../providers/sdks.ts";
 
@@ -13,7 +13,7 @@ const SECRET = "made-up-secret";
 const PLACES = ["handler", "step", "blocked", "undo", "hook", "listener", "batch", "onBatch", "sandbox", "uncaught"];
 const HEADLINES = { axios: "status code 404", got: "status code 404", pg: "duplicate key", ai: "no such model" };
 
-const postgres = await startPostgres();
+const postgres = await startTestPostgres();
 afterAll(() => postgres.stop());
 beforeAll(() => installPackages(folder, "npm run link"), 600_000);
 

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { packedOf } from "../../../tools/release/npm-pack.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { ConsumerProject } from "../../project/package/consumer-project.ts";
 import { readText, root } from "../../project/tidy/repository.ts";
 import { useServer } from "../../support/server/use-server.ts";
@@ -35,7 +35,7 @@ async function install(): Promise<ConsumerProject> {
 
 it("Medusa retries a subscriber and a step, undoes a workflow and runs a schedule, as on BullMQ's own keys", async () => {
   const project = await install();
-  const postgres = await startPostgres();
+  const postgres = await startTestPostgres();
   onTestFinished(() => postgres.stop());
   const addresses = [`redis://127.0.0.1:${server().port}`, `${postgres.url}?sslmode=disable`];
   const run = (...more: string[]) => project.run(process.execPath, "main.cjs", ...addresses, ...more);

@@ -11,14 +11,14 @@ import { Queue, Worker } from "../../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
 import { postgresStore } from "../../../src/integrations/outbox/postgres-store.ts";
 import { createTestWorld } from "../../../src/integrations/testing/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { readText, root } from "../../project/tidy/repository.ts";
 import { startServer } from "../../support/server/start-server.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 import { LIBRARIES, loadLibraries } from "./libraries.ts";
 
 const { pg, Database } = await loadLibraries();
-const postgres = await startPostgres();
+const postgres = await startTestPostgres();
 const valkey = await startServer({ tcp: true });
 const connection = valkey.url;
 const folder = suiteFolder();

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { buildChild } from "../../servers/crash/build-child.ts";
 import { rounds } from "../../support/random/rounds.ts";
 import { startServer } from "../../support/server/start-server.ts";
@@ -22,7 +22,7 @@ const { pg } = await loadLibraries();
 const ignore = () => undefined;
 
 it(`enqueues exactly the committed jobs, in lane order, across ${KILLS} kills`, async () => {
-  const postgres = await startPostgres();
+  const postgres = await startTestPostgres();
   onTestFinished(() => postgres.stop());
   const valkey = await startServer({ config: { appendonly: "yes", appendfsync: "always" } });
   onTestFinished(() => valkey.stop());

@@ -6,14 +6,14 @@
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { closing } from "../../servers/integration/connection/everyday-use.ts";
 import { openEngine, recordingPorts } from "../../servers/integration/valkey/setup-engine.ts";
 import { startLopsidedCluster } from "../../support/server/lopsided-cluster.ts";
 import { loadLibraries } from "./libraries.ts";
 
 const { pg, Database } = await loadLibraries();
-const [postgres, cluster] = await Promise.all([startPostgres(), startLopsidedCluster()]);
+const [postgres, cluster] = await Promise.all([startTestPostgres(), startLopsidedCluster()]);
 const pool = new pg.Pool({ connectionString: postgres.url });
 const client = await pool.connect();
 const sqlite = new Database(":memory:");

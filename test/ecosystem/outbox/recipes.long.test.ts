@@ -11,7 +11,7 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { Queue } from "../../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../../src/integrations/outbox/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { root } from "../../project/tidy/repository.ts";
 import { suiteFolder } from "../../support/temp-folder.ts";
 import { LIBRARIES, loadLibraries, loadNextOrms, loadOrms, NEXT_LIBRARIES } from "./libraries.ts";
@@ -21,7 +21,7 @@ const { pg, Database, Kysely, PostgresDialect, SqliteDialect, kyselySql, drizzle
 const { PrismaClient, PrismaPg, knex, postgresJs, DataSource, prismaCommands, onPostgres, onSqlite } = await loadOrms();
 const { openPrisma8, drizzle1, drizzle1Sql } = await loadNextOrms();
 const run = promisify(execFile);
-const postgres = await startPostgres();
+const postgres = await startTestPostgres();
 const connectionString = postgres.url;
 const connection = "memory:outbox-recipes";
 const folder = suiteFolder();

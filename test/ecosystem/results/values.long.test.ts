@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it, type TestContext } from "vitest";
 import { type Handler, isEchoMQError, Worker } from "../../../src/index.ts";
 import { createHttpApi } from "../../../src/integrations/http/index.ts";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { CLIENT, openFixture, usePython } from "../../servers/python/python-fixture.ts";
 import { installPackages } from "../../support/install-packages.ts";
 
@@ -30,7 +30,7 @@ installPackages(LIBRARIES);
 const { realValues } = (await import(join(LIBRARIES, "values.mjs"))) as {
   realValues: (host: string) => Promise<Record<string, unknown>>;
 };
-const postgres = await startPostgres();
+const postgres = await startTestPostgres();
 const values = await realValues(decodeURIComponent(new URL(postgres.url).hostname));
 await postgres.stop();
 const python = usePython(CLIENT);

@@ -4,16 +4,16 @@
 
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { useServer } from "../../support/server/use-server.ts";
 import { installTestingPackages, outputOf, PACKAGES } from "./run-node.ts";
 
 const valkey = useServer({ tcp: true });
-let postgres: Awaited<ReturnType<typeof startPostgres>>;
+let postgres: Awaited<ReturnType<typeof startTestPostgres>>;
 
 beforeAll(async () => {
   installTestingPackages();
-  postgres = await startPostgres();
+  postgres = await startTestPostgres();
 }, 600_000);
 afterAll(() => postgres?.stop());
 

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { startPostgres } from "../../../tools/server/start-postgres.ts";
+import { startTestPostgres } from "../../../tools/server/start-postgres.ts";
 import { installTestingPackages, JEST, outputOf, PACKAGES, VITEST } from "./run-node.ts";
 
 const TIMEOUT = "--testTimeout=120000";
@@ -28,7 +28,7 @@ it("a world works under fake timers that were on before it was loaded", { timeou
 });
 
 it("works with PGlite under Drizzle, and with pg", { timeout: 600_000 }, async () => {
-  const postgres = await startPostgres();
+  const postgres = await startTestPostgres();
   onTestFinished(() => postgres.stop());
   const args = ["--test-reporter=tap", join(PACKAGES, "databases.node.test.mjs")];
   expect(await outputOf(args, { POSTGRES_URL: postgres.url })).toContain("# pass 5");
