@@ -180,9 +180,12 @@ function askNamesIn(command: Command, suffix: string, values: readonly unknown[]
   return command === "GET" && suffix.startsWith("de:%ak:") ? (/^[th]?(.{14})(.*)$/s.exec(String(values[0])) ?? []) : [];
 }
 
+/** The fixed parts of each key type. Splitting it for every command would take a tenth of a conformance run. */
+const fixedParts = new Map<string, string[]>();
+
 /** Returns the variable part of a key of this type, or `undefined` for a key of another type. */
 function nameIn(type: string, suffix: string): string | undefined {
-  const [before = "", after = ""] = type.split(/<[a-z]+>/);
+  const [before = "", after = ""] = fixedParts.getOrInsertComputed(type, () => type.split(/<[a-z]+>/));
   if (!suffix.startsWith(before) || !suffix.endsWith(after)) return undefined;
   return suffix.slice(before.length, suffix.length - after.length);
 }
