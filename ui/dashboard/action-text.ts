@@ -94,8 +94,10 @@ export function outcomeOf({ action, input, outcome, applied }: Entry): [text: st
   return [/^(?:state|forbidden|invalid_.*)$/.test(outcome) ? "Refused" : "Failed", "bad"];
 }
 
+const isSet = (value: unknown) => (Array.isArray(value) ? value.length > 0 : (value ?? false) !== false);
+
 function argumentTexts(input: Entry["input"]): Record<string, string> {
-  const shown = Object.entries(input).filter(([name, value]) => !OMITTED.includes(name) && (value ?? false) !== false);
+  const shown = Object.entries(input).filter(([name, value]) => !OMITTED.includes(name) && isSet(value));
   return Object.fromEntries(
     shown.map(([name, value]) => [
       LABELS[name] ?? capitalized(name.replace(/[A-Z]/g, " $&").toLowerCase()),

@@ -5,7 +5,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { AbortOptions } from "../../core/support/abort.ts";
-import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { baseKey } from "../../protocol/key.ts";
 import {
@@ -78,6 +78,8 @@ export interface InspectOptions extends AbortOptions {
   readonly repair?: boolean;
   /** Also deletes orphans, unknown or mistyped keys, and jobs without a payload. Requires `repair`. */
   readonly destroy?: boolean;
+  /** Narrows `destroy` to the findings for which it returns true. */
+  readonly mayDestroy?: (key: string, member: string) => boolean;
   /** Findings to list, 1 to 10,000; default 1000. The rest is counted in `omitted`. */
   readonly findingsMax?: number;
   /** Reports leases that expired more than this many ms ago; default five minutes. */
@@ -394,7 +396,9 @@ export class Examination {
   async #take(faults: readonly Fault[]): Promise<void> {
     let isRepaired = false;
     for (const fault of faults) {
-      const outcome = await this.inspector.repair(fault);
+      const keepsData =
+        this.#options.mayDestroy?.(textOf(this.#base + fault.suffix), textOf(fault.member ?? "")) === false;
+      const outcome = await this.inspector.repair(fault, keepsData);
       this.faults.add(fault, isRepaired && outcome === "gone" ? "mended" : outcome);
       isRepaired ||= outcome === "mended";
     }

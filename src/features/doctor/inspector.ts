@@ -99,20 +99,21 @@ export class Inspector {
     return (await this.#send({ lane: "", dedup: "", ids: [] }, "0")).nowMs;
   }
 
-  /** Repairs a fault if repairs are enabled and it still exists. */
-  async repair(fault: Fault): Promise<FindingOutcome> {
+  /** Repairs a fault if repairs are enabled and it still exists. `keepsData` overrules the mode `destroy`. */
+  async repair(fault: Fault, keepsData = false): Promise<FindingOutcome> {
     this.#signal?.throwIfAborted();
-    if (this.#mode === "none" || (fault.destroys === true && this.#mode === "keep")) return "left";
+    const mode = keepsData && this.#mode === "destroy" ? "keep" : this.#mode;
+    if (mode === "none" || (fault.destroys === true && mode === "keep")) return "left";
     try {
       if (fault.subject.kind === "lease") return await this.#reap();
-      return await this.#repair(fault);
+      return await this.#repair(fault, mode);
     } catch (error) {
       this.#skip(error, fault.suffix);
       return "left";
     }
   }
 
-  async #repair({ subject }: Fault): Promise<FindingOutcome> {
+  async #repair({ subject }: Fault, mode: RepairMode): Promise<FindingOutcome> {
     const { kind, name = "", lane = "", more = [] } = subject;
     // Scripts can neither declare nor change the base key, so there is no race.
     if (kind === "key" && more[0] === "") {
@@ -122,7 +123,7 @@ export class Inspector {
     // The key suffix takes the argument position that other subjects use for IDs.
     if (kind === "key") keys.push(this.base + (more[0] ?? ""));
     const rest = kind === "key" ? [] : more;
-    const reply = await this.engine.act("REPAIR", keys, [kind, name, lane, this.#mode, ...rest]);
+    const reply = await this.engine.act("REPAIR", keys, [kind, name, lane, mode, ...rest]);
     return decodeRepairReply(reply);
   }
 

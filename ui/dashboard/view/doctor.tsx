@@ -17,19 +17,21 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
   // After a repair, the omitted findings include repaired ones.
   const isExact = omitted === 0 || open.length === findings.length;
   const problems = isExact ? plural(open.length + omitted, "problem") : "some problems";
-  const destructive = open.filter(({ destroys }) => destroys).length;
+  const destructive = open
+    .filter(({ destroys }) => destroys)
+    .map(({ key, member }) => (member === "" ? key : `${key} ${member}`));
   async function repair(values: Params) {
-    const after = await perform("repair", { queue, destroy: "destroy" in values });
-    onRepair(after);
+    const after = await perform("repair", { queue, destroy: "destroy" in values ? destructive : [] });
+    onRepair({ ...after, blockedCount });
     return { ...after, done: after.isClean ? undefined : "The repair has finished, but problems remain." };
   }
   const form = (
     <FormDialog danger title={`Repair ${problems}?`} submit="Repair" done="The repair has finished." run={repair}>
       <p class="full muted">The queue is checked again and repaired while its workers keep running.</p>
-      {destructive > 0 && (
+      {destructive.length > 0 && (
         <label class="row full">
           <input type="checkbox" name="destroy" />
-          Also make repairs that delete data ({destructive} listed)
+          Also make the {plural(destructive.length, "listed repair")} that can delete data
         </label>
       )}
     </FormDialog>
