@@ -7,6 +7,8 @@ import { LEASE_MS, type Trial } from "../trial.ts";
 
 const STARTS_SOON = ["i", "1", "5"];
 const FROM_LANES = ["y", "1", "5"];
+const STARTS_LATER = ["I", "1", "50"];
+const LATER_FROM_LANES = ["Y", "1", "50"];
 
 export const prefetchScenarios: readonly ScenarioDraft[] = [
   {
@@ -86,6 +88,32 @@ export const prefetchScenarios: readonly ScenarioDraft[] = [
       const { jobs, prefetch } = await claim(t, 1, FROM_LANES);
       same([jobs.map(({ lane }) => lane), prefetch], [["a", "b"], "blocked"], "up to the lane of a job name");
       same(await Promise.all(jobs.map(({ id }) => t.field(id, "reserved"))), [null, "1"], "reservations");
+    },
+  },
+  {
+    name: "prefetch_long_window",
+    contract:
+      "With `I` or `Y`, prefetch is blocked at a job that something waits for, and beside listeners and limits.",
+    async run(t) {
+      const outcome = async (run: readonly string[]) => {
+        const { jobs, prefetch } = await claim(t, 0, run);
+        return [jobs.length, prefetch];
+      };
+      for (const inLane of [false, true]) {
+        for (const field of ["wait", "parent"]) {
+          const [, awaited = ""] = inLane ? await addToLanes(t, ["a", "a"]) : await t.enqueuedMany(2);
+          await t.command("HSET", t.key(`job:${awaited}`), field, "0");
+          same(await outcome(inLane ? LATER_FROM_LANES : STARTS_LATER), [1, "blocked"], `before a job with ${field}`);
+          same(await outcome(FROM_LANES), [1, "granted"], "with a short window");
+        }
+      }
+      await t.enqueuedMany(3);
+      await t.command("SET", t.key("listeners"), "1", "PX", "600000");
+      same(await outcome(LATER_FROM_LANES), [0, "denied"], "beside a listener and a busy lane");
+      same(await outcome(STARTS_LATER), [0, "blocked"], "beside a listener");
+      await t.command("DEL", t.key("listeners"));
+      await t.command("HSET", t.key("meta"), "concurrency", "100");
+      same(await outcome(STARTS_LATER), [0, "blocked"], "beside a limit");
     },
   },
   {

@@ -266,6 +266,8 @@ export const TURN_LETTER_START = "s";
 export const TURN_LETTER_ANNOUNCE = "e";
 export const TURN_LETTER_START_WITHIN = "i";
 export const TURN_LETTER_PREFETCH_LANES = "y";
+export const TURN_LETTER_START_LATER = "I";
+export const TURN_LETTER_START_LATER_IN_LANES = "Y";
 export const TURN_LETTER_PREFETCH = "p";
 export const TURN_LETTER_PREFETCH_WITH_DEADLINES = "q";
 export const TURN_LETTER_PREFETCH_ANY_NAME = "h";
@@ -274,7 +276,7 @@ export const TURN_LETTER_RESTORE_TTL = "x";
 export const TURN_LETTER_LIMIT_LANE = "g";
 export const TURN_LETTER_LANE_BATCH = "o";
 export const TURN_LETTER_STEP_JOURNAL = "j";
-export const TURN_LETTERS = "crfmkdaAbLluwvtnseiypqhUxgoj";
+export const TURN_LETTERS = "crfmkdaAbLluwvtnseiyIYpqhUxgoj";
 
 export const UPDATE_OK = 1;
 export const UPDATE_GONE = -1;

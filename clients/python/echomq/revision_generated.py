@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"6c60d038bbc10454"
+REVISION = b"bbb48dc8b7f691a1"

@@ -2,6 +2,7 @@
 
 import { expect, it } from "vitest";
 import {
+  AWAITED_FIELDS,
   CLAIM_FEATURES,
   JOB_FIELDS,
   PREFETCH_FIELDS,
@@ -17,7 +18,9 @@ const withEntry = (change: object) => () => resolveFeatures([...CLAIM_FEATURES, 
 it("reads only described fields of every job", () => {
   const described = (spec.record as { fields: { name: string }[] }).fields.map(({ name }) => name);
   expect(described).toEqual(
-    expect.arrayContaining(Object.values({ ...JOB_FIELDS, ...PREFETCH_FIELDS, ...RATED_PREFETCH_FIELDS })),
+    expect.arrayContaining(
+      Object.values({ ...JOB_FIELDS, ...PREFETCH_FIELDS, ...RATED_PREFETCH_FIELDS, ...AWAITED_FIELDS }),
+    ),
   );
 });
 

@@ -1,5 +1,5 @@
 /**
- * Chooses how many jobs a worker prefetches: about as many as its slots can start within {@link START_MS}.
+ * Chooses how many jobs a worker prefetches: about as many as its slots can start within its window.
  *
  * Prefetch saves round trips but can leave a job behind a slow one while another worker idles, so jobs that wait too
  * long are requeued. The server denies prefetch where it would change a result (docs/protocol/prefetch.md).
@@ -7,17 +7,26 @@
  * Quick handlers finish within that time, so every slot counts. With slower ones, what matters is how often any of the
  * running handlers finishes: 20 handlers of 20 ms free a slot every millisecond. That is only an estimate, which fails
  * if they all finish together. The size therefore grows slowly, and starts again at 0 when a job has waited too long.
+ *
+ * The window is {@link START_MS}. If too few slots free in that time to share a call, it is a long one, and so is the
+ * delay of those jobs' completions. The server gives a long window only jobs that nothing waits for. While it has
+ * none, the worker uses the short one.
  */
 
 import { PREFETCH_MAX } from "../../../core/support/defaults.ts";
 import { PREFETCH_WINDOW_MS } from "../../../protocol/shared-values.ts";
 import type { PrefetchState } from "../../command/turn-call.ts";
 
-/** The time in which prefetched jobs are expected to start, in ms. Handlers that take less are quick. */
+/** The short window: the ms in which prefetched jobs are expected to start. Handlers that take less are quick. */
 export const START_MS = 5;
 
-/** How long a job may wait for a slow handler to finish, in ms. They finish at random, so some waits are long. */
-const SLOW_HOLD_MS = 15;
+/** A long window is the time in which this many slots free, but at most a share of a run, and at most so many ms. */
+const SHARING_JOBS = 5;
+const RUN_SHARE_MAX = 0.25;
+const LONG_WINDOW_MS_MAX = 50;
+
+/** A job may wait this many windows for a slow handler to finish. They finish at random, so some waits are long. */
+const HOLD_WINDOWS = 3;
 
 /**
  * Prefetched jobs per concurrency slot. Larger TURNs cost less per job. From concurrency 5, this also takes the lease
@@ -47,6 +56,26 @@ const WEIGHT = 0.1;
 /** Floor for the average, because clocks have millisecond resolution. */
 const AVERAGE_MS_MIN = 0.05;
 
+/** Spaces out the requests for prefetch that bring no job. */
+class RequestBackoff {
+  /** The length of the current pause in runs, and how much of it is left. */
+  #runs = 0;
+  #runsLeft = 0;
+
+  get isWaiting(): boolean {
+    return this.#runsLeft > 0;
+  }
+
+  noteRun(): void {
+    if (this.#runsLeft > 0) this.#runsLeft -= 1;
+  }
+
+  noteRequest(hasPrefetched: boolean): void {
+    this.#runs = hasPrefetched ? 0 : Math.min(2 * this.#runs + 1, RETRY_RUNS_MAX);
+    this.#runsLeft = this.#runs;
+  }
+}
+
 /** Derives the prefetch size from handler run times. */
 export class PrefetchSizer {
   /** Moving average of handler run time in ms; infinite until the first run finishes. */
@@ -57,9 +86,8 @@ export class PrefetchSizer {
   #state: PrefetchState = "granted";
   /** The runs since prefetch last failed. */
   #runs = 0;
-  /** The length of the current pause in runs, and how much of it is left. */
-  #retryRuns = 0;
-  #runsUntilRetry = 0;
+  readonly #shortBackoff = new RequestBackoff();
+  readonly #longBackoff = new RequestBackoff();
 
   /** @param most the maximum size; 0 disables prefetch. */
   constructor(most: number) {
@@ -80,8 +108,14 @@ export class PrefetchSizer {
   }
 
   /** How long a leased job may wait for its handler before it is requeued, in ms. */
-  get startWindowMs(): number {
-    return this.isQuick ? START_MS : SLOW_HOLD_MS;
+  holdMs(longWindowMs: number): number {
+    return this.isQuick ? START_MS : HOLD_WINDOWS * Math.max(START_MS, longWindowMs);
+  }
+
+  /** The window of the next request in ms if it is a long one; otherwise 0. */
+  longWindowMs(concurrency: number): number {
+    const sharedMs = Math.floor(this.averageMs * Math.min(SHARING_JOBS / concurrency, RUN_SHARE_MAX));
+    return sharedMs <= START_MS || this.#longBackoff.isWaiting ? 0 : Math.min(sharedMs, LONG_WINDOW_MS_MAX);
   }
 
   /** Records a handler's run time. */
@@ -89,12 +123,13 @@ export class PrefetchSizer {
     if (this.averageMs === Number.POSITIVE_INFINITY) this.averageMs = runMs;
     else this.averageMs += (runMs - this.averageMs) * WEIGHT;
     if (this.#runs < PREFETCH_MAX * RUNS_PER_JOB) this.#runs += 1;
-    if (this.#runsUntilRetry > 0) this.#runsUntilRetry -= 1;
+    this.#shortBackoff.noteRun();
+    this.#longBackoff.noteRun();
   }
 
   /** How long after sending a TURN the jobs that it prefetches may still start, in ms. */
-  get windowMs(): number {
-    return Math.min(2 * this.#roundTripMs + STALL_MS_MAX, PREFETCH_WINDOW_MS);
+  startLimitMs(longWindowMs: number): number {
+    return Math.min(2 * this.#roundTripMs + Math.max(STALL_MS_MAX, HOLD_WINDOWS * longWindowMs), PREFETCH_WINDOW_MS);
   }
 
   /** Records how long the reply to a TURN took. */
@@ -108,9 +143,8 @@ export class PrefetchSizer {
   }
 
   /** Records whether a request for prefetch brought a job. Slow handlers ask less often while none does. */
-  noteRequest(hasPrefetched: boolean): void {
-    this.#retryRuns = hasPrefetched ? 0 : Math.min(2 * this.#retryRuns + 1, RETRY_RUNS_MAX);
-    this.#runsUntilRetry = this.#retryRuns;
+  noteRequest({ isLong, hasPrefetched }: { readonly isLong: boolean; readonly hasPrefetched: boolean }): void {
+    (isLong ? this.#longBackoff : this.#shortBackoff).noteRequest(hasPrefetched);
   }
 
   /** Disables prefetch until handlers are quick again, or have earned it anew. */
@@ -122,8 +156,9 @@ export class PrefetchSizer {
   /** The number of jobs to prefetch. `busy` is the number of slots in use while jobs are known to wait, or else 0. */
   size(concurrency: number, busy: number): number {
     // Over a very slow link, prefetched jobs would be out of date when they arrive.
-    if (this.#most === 0 || this.windowMs === PREFETCH_WINDOW_MS) return 0;
-    return Math.min(this.isQuick ? this.#quickSize(concurrency) : this.#slowSize(busy), PREFETCH_MAX, this.#most);
+    if (this.#most === 0 || this.startLimitMs(0) === PREFETCH_WINDOW_MS) return 0;
+    const size = this.isQuick ? this.#quickSize(concurrency) : this.#slowSize(busy, this.longWindowMs(concurrency));
+    return Math.min(size, PREFETCH_MAX, this.#most);
   }
 
   #quickSize(concurrency: number): number {
@@ -134,9 +169,9 @@ export class PrefetchSizer {
     return Math.min(AHEAD_PER_RUNNING * concurrency, startable);
   }
 
-  #slowSize(busy: number): number {
-    const expected = (busy * START_MS) / this.averageMs;
-    if (expected < 1 || this.#runsUntilRetry > 0) return 0;
+  #slowSize(busy: number, longWindowMs: number): number {
+    const expected = (busy * Math.max(START_MS, longWindowMs)) / this.averageMs;
+    if (expected < 1 || (longWindowMs === 0 && this.#shortBackoff.isWaiting)) return 0;
     if (this.isDenied && expected > EXTENDED_MAX) return 0;
     // The number of slots that free varies by about its square root. Running out early would cost an extra TURN.
     const wanted = expected < 2 ? 1 : Math.floor(expected + Math.sqrt(expected));

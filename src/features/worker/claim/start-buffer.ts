@@ -39,6 +39,7 @@ export class StartBuffer {
   #isBetweenBursts = false;
   #holds = 0;
   #timer: Timer | undefined;
+  #timerDueAt = 0;
 
   constructor(worker: BufferPeers) {
     this.#worker = worker;
@@ -125,20 +126,32 @@ export class StartBuffer {
 
   /** Requeues jobs that are stuck behind slow handlers, so that other workers can run them. */
   #watch(): void {
-    if (this.#timer !== undefined || this.#waiting.length === 0) return;
+    const newest = this.#waiting.peekBack();
+    if (newest === undefined) return;
     const { clock } = this.#worker.ports;
-    const dueAt = clock.now() + START_MS;
+    const now = clock.now();
+    // A job with a short window may have joined those with long ones.
+    if (this.#timer !== undefined && this.#timerDueAt <= Math.max(now + START_MS, this.#stuckAt(newest))) return;
+    const dueAt = Math.max(now + START_MS, this.#firstStuckAt());
     const check = () => {
       this.#timer = undefined;
       if (this.#holds > 0) return;
       // A late timer means that the process was stalled, not that the handlers are slow.
       const isOnTime = clock.now() - dueAt < START_MS;
-      const oldest = this.#waiting.peekFront();
-      const { startWindowMs } = this.#worker.prefetchSizer;
-      if (isOnTime && oldest !== undefined && clock.now() - oldest.receivedAt >= startWindowMs) this.#requeueStuck();
+      if (isOnTime && clock.now() >= this.#firstStuckAt()) this.#requeueStuck();
       this.#watch();
     };
-    this.#timer = clock.after(START_MS, check, { background: true });
+    this.#timer?.cancel();
+    this.#timerDueAt = dueAt;
+    this.#timer = clock.after(dueAt - now, check, { background: true });
+  }
+
+  #stuckAt({ receivedAt, longWindowMs }: Attempt): number {
+    return receivedAt + this.#worker.prefetchSizer.holdMs(longWindowMs);
+  }
+
+  #firstStuckAt(): number {
+    return this.#waiting.toArray().reduce((at, job) => Math.min(at, this.#stuckAt(job)), Number.POSITIVE_INFINITY);
   }
 
   #requeueStuck(): void {

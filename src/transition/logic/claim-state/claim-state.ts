@@ -36,6 +36,8 @@ export interface Claim {
   stop: number;
   /** Whether further claims are prefetched, and so reserved. */
   isPrefetch: boolean;
+  /** Whether the worker may report the prefetched jobs late, so that none may be one that something waits for. */
+  isLongWindow: boolean;
   /** Whether claims write `started_at`, which turns on the job's history. */
   recordsStart: boolean;
   /** Whether the claim leaves work or a timer that another worker must wake for. */
@@ -123,6 +125,7 @@ export function startClaim(base: Bytes, features: Features, worker: Bytes, lease
     hasMore: true,
     stop: RUNNING,
     isPrefetch: false,
+    isLongWindow: false,
     recordsStart: false,
     needsWorker: false,
     isLeaving: false,

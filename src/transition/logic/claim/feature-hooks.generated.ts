@@ -50,6 +50,37 @@ export function jobWidth(claim: Claim, pass: Pass): number {
 /** Reads a waiting job. Every claim command reads its jobs here. */
 export function readJob(s: Server, claim: Claim, row: Bytes, width: number): (Bytes | false)[] {
   if (claim.isPrefetch) {
+    if (claim.isLongWindow) {
+      if (width === LAST_ONLY)
+        return readFields(s, row, [
+          "state",
+          "attempts",
+          "payload",
+          "name",
+          "opts",
+          "group",
+          "priority",
+          "dedup",
+          "cost",
+          "due",
+          "stalled",
+          "deferred",
+          "wait",
+          "parent",
+        ]);
+      return readFields(s, row, [
+        "state",
+        "attempts",
+        "payload",
+        "name",
+        "opts",
+        "group",
+        "priority",
+        "dedup",
+        "wait",
+        "parent",
+      ]);
+    }
     if (width === LAST_ONLY)
       return readFields(s, row, [
         "state",
