@@ -2,12 +2,13 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { type KeyOf, useSteadyRows } from "./steady-rows.ts";
 
 export type Column<Row> = [heading: ComponentChildren, cell: (row: Row) => ComponentChildren, classes?: string];
 
 interface Props<Row> {
   rows: readonly Row[];
-  keyOf: (row: Row) => string | number;
+  keyOf: KeyOf<Row>;
   columns: (Column<Row> | false)[];
   empty?: ComponentChildren;
   /** On a phone, shows each row as a block of labelled values. */
@@ -31,7 +32,10 @@ function revealName({ target }: Event): void {
   if (name && name.title === "" && name.scrollWidth > name.clientWidth) name.title = name.textContent;
 }
 
-export function Table<Row>({ rows, keyOf, columns, empty, stacks }: Props<Row>) {
+const BEHIND = <p class="card-foot muted">The list has changed. Its rows keep their places until you leave them.</p>;
+
+export function Table<Row>({ rows: list, keyOf, columns, empty, stacks }: Props<Row>) {
+  const { rows, holder, isBehind } = useSteadyRows<Row, HTMLTableSectionElement>(list, keyOf);
   const frame = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const refit = () => frame.current && fitNames(frame.current);
@@ -54,9 +58,9 @@ export function Table<Row>({ rows, keyOf, columns, empty, stacks }: Props<Row>) 
             ))}
           </tr>
         </thead>
-        <tbody>
-          {rows.map((row) => (
-            <tr key={keyOf(row)} class="line">
+        <tbody {...holder}>
+          {rows.map(({ key, row, hasLeft }) => (
+            <tr key={key} class={hasLeft ? "line left" : "line"}>
               {shown.map(([heading, cell, classes = ""], at) => (
                 <td key={at} data-label={stacks ? heading : undefined} class={`cell ${classes}`}>
                   {cell(row) ?? <span class="muted">–</span>}
@@ -66,6 +70,7 @@ export function Table<Row>({ rows, keyOf, columns, empty, stacks }: Props<Row>) 
           ))}
         </tbody>
       </table>
+      {isBehind && BEHIND}
     </div>
   );
 }

@@ -35,7 +35,7 @@ export function Activity() {
           <Table
             stacks
             rows={entries}
-            keyOf={(entry) => entries.indexOf(entry)}
+            keyOf={({ at }, index) => `${at} ${entries.findLastIndex((entry) => entry.at === at) - index}`}
             empty={<Empty title="No changes yet">Changes are listed here, even if they are refused.</Empty>}
             columns={[
               ["Action", (entry) => <strong>{titleOf(entry)}</strong>],

@@ -2,9 +2,9 @@
 
 import { useStore } from "../../component/store.ts";
 import { Badge, Card, Empty } from "../../component/surfaces.tsx";
-import { Table } from "../../component/table.tsx";
+import { type Column, Table } from "../../component/table.tsx";
 import { type Input, type Output, perform, useRead, viewer } from "../api.ts";
-import { Action, FormDialog, PauseAction } from "../dialog.tsx";
+import { Action, FormDialog, PauseAction, Subject } from "../dialog.tsx";
 import { dateTime, exactDuration, number } from "../format.ts";
 import { Loaded, Pager, QueueLink, StateBadge, Time } from "../parts.tsx";
 import { href, useView } from "../route.ts";
@@ -105,6 +105,17 @@ function LastRun({ hasHistory, ...row }: Output<"schedulers">["rows"][number] & 
   );
 }
 
+/** The page of one queue has named it already. */
+const actionsColumn = (queue: string | undefined): Column<Output<"schedulers">["rows"][number]> => [
+  "Actions",
+  (row) => (
+    <Subject name={`Scheduler ${row.id}${queue ? "" : ` · Queue ${row.queue}`}`}>
+      <Actions {...row} />
+    </Subject>
+  ),
+  "number",
+];
+
 export function Schedulers({ queue }: { queue?: string }) {
   const { isReadOnly } = useStore(viewer);
   const { search, cursor: start } = useView().params;
@@ -163,7 +174,7 @@ export function Schedulers({ queue }: { queue?: string }) {
                   ),
                   "number",
                 ],
-                !isReadOnly && ["Actions", (row) => <Actions {...row} />, "number"],
+                !isReadOnly && actionsColumn(queue),
               ]}
             />
             <Pager next={cursor} />

@@ -313,6 +313,7 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       expect((await queue.getJobScheduler("yearly"))!.nextAt).toEqual(second);
       await press("Remove");
       await submit("Remove scheduler");
+      await page.mouse.move(0, 0);
       await see("No schedulers");
       await connection.command(["DEL", `${BASE}pending`]);
       await open("doctor");
