@@ -14,7 +14,7 @@ import { type BlockedState, blockedOf } from "../job/blocked-state.ts";
 import { innermostHeadline } from "../job/error-line.ts";
 import { lastRun, latestHistoryField } from "../job/job-history.ts";
 import type { CleanUpState } from "../job/job-marks.ts";
-import { FROM_HISTORY_FIELD, hasKeptSteps, MARK_FIELDS, marksOf } from "../job/job-marks.ts";
+import { FROM_HISTORY_FIELD, hasKeptSteps, type JobMarks, MARK_FIELDS, marksOf } from "../job/job-marks.ts";
 import { decodeTags } from "../job/job-tags.ts";
 import { openErrors } from "../job/sealed-error.ts";
 import type { StopCause } from "../job/stop-cause.ts";
@@ -110,6 +110,8 @@ export interface Candidate {
   readonly job: JobSummary;
   readonly lastError: string | undefined;
   readonly stopCause: StopCause | undefined;
+  /** A user has cancelled it, before or after its death. */
+  readonly isWithdrawn: boolean;
   /** Its latest run ended at a step, so only its steps show whether it waits for a retry. */
   readonly isAtStep: boolean;
   /** It is a called plain job whose tries have stopped. Its parent is listed as blocked in its place. */
@@ -169,7 +171,11 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     dueAt,
     ...lastRun(row),
   };
-  return { job, lastError, stopCause: marks.stopCause, isAtStep, hasStopped, readyAt };
+  return { job, lastError, ...cancellationOf(marks), isAtStep, hasStopped, readyAt };
+}
+
+function cancellationOf({ stopCause, userReason }: JobMarks): Pick<Candidate, "stopCause" | "isWithdrawn"> {
+  return { stopCause, isWithdrawn: stopCause === "requested" || userReason !== undefined };
 }
 
 /** Only a job that spends its delay in an ordered lane has a `dueAt` while it is pending. */

@@ -41,7 +41,7 @@ const RUN_JOBS_MIN = 10;
 /** What decides on a match, beside the filter. */
 export interface MatchOptions {
   /** A condition that a filter cannot express. */
-  readonly isWanted?: ((job: JobSummary) => boolean) | undefined;
+  readonly wantedAmong?: ((jobs: JobSummary[]) => Promise<JobSummary[]>) | undefined;
   readonly implied?: ImpliedMatches | undefined;
 }
 
@@ -51,19 +51,19 @@ export class MatchSelector implements Selector<Match> {
   readonly filter: JobFilter;
   readonly implied: ImpliedMatches;
   readonly #summaries: SummarySelector;
-  readonly #isWanted: ((job: JobSummary) => boolean) | undefined;
+  readonly #wantedAmong: MatchOptions["wantedAmong"];
   readonly #isBrief: boolean;
   #plainCount = 0;
 
   constructor(source: ScanSource, filter: JobFilter, options: MatchOptions = {}) {
-    const { isWanted, implied = new ImpliedMatches(source, filter) } = options;
+    const { wantedAmong, implied = new ImpliedMatches(source, filter) } = options;
     this.implied = implied;
     this.source = source;
     this.filter = filter;
     this.#summaries = new SummarySelector(source, filter, implied);
-    this.#isWanted = isWanted;
+    this.#wantedAmong = wantedAmong;
     this.#isBrief =
-      !isWanted && CONDITIONS.every((name) => BRIEF_CONDITIONS.includes(name) || filter[name] === undefined);
+      !wantedAmong && CONDITIONS.every((name) => BRIEF_CONDITIONS.includes(name) || filter[name] === undefined);
   }
 
   get scanned(): number {
@@ -72,7 +72,8 @@ export class MatchSelector implements Selector<Match> {
 
   async select(ids: readonly string[], states: readonly ListedState[]): Promise<Match[]> {
     if (!this.#isBrief) {
-      const found = (await this.#summaries.select(ids, states)).filter((job) => this.#isWanted?.(job) ?? true);
+      const matches = await this.#summaries.select(ids, states);
+      const found = (await this.#wantedAmong?.(matches)) ?? matches;
       return this.filter.id === undefined ? await markPlain(this.source, found) : found;
     }
     const plain = await readPlainJobs(this.source, ids);

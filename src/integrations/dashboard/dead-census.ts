@@ -3,6 +3,7 @@
  *
  * A dead job's error does not change, so the census reads each job once and keeps tallies by range of failure times.
  * New failures come after every known range, so a range can only lose jobs. It is read again if `ZCOUNT` shows that.
+ * Only the cancellation of a dead job does not show there, so the ranges also take turns at being read again.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
@@ -10,36 +11,16 @@ import { numberReply } from "../../features/command/command-reply.ts";
 import { cursorAfter, readScoredPage } from "../../features/command/id-page.ts";
 import { readEach } from "../../features/command/job-place.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
-import { type Candidate, readCandidate } from "../../features/search/job-summary.ts";
-import { bytesOf } from "../../protocol/bytes.ts";
-import { jobCountOf, mergeTallies, type Tally, tallyOf } from "./failure-tally.ts";
+import { CensusBudget, type CensusLimits, LIMITS, PAGE_JOBS } from "./census-budget.ts";
+import { readFailures } from "./failure-group.ts";
+import { type Count, dropSmall, mergeTallies, type Tally, tallyOf } from "./failure-tally.ts";
 import type { TextRedactor } from "./text-redactor.ts";
-
-/** The bounds of a census, for all queues and viewers together. */
-export interface CensusLimits {
-  /** The jobs, and the bytes of their errors, that it reads in {@link PERIOD_MS}. The last page can exceed them. */
-  readonly jobs: number;
-  readonly bytes: number;
-  /** The tallies that it keeps. Above this, each range keeps only its largest. */
-  readonly tallies: number;
-}
-
-/** These bound the load of the Failures view. At a million dead jobs, each range can keep 50 causes. */
-const LIMITS: CensusLimits = { jobs: 20_000, bytes: 16 * 2 ** 20, tallies: 25_000 };
-const PERIOD_MS = 2000;
-
-/** A request stops counting after this long, so that a distant server does not make it time out. */
-const REQUEST_MS_MAX = 5000;
 
 /** How often a count in progress looks for changes. Doing so with every request could keep it from ever ending. */
 const CHECK_EVERY_MS = 10_000;
 
-const PAGE_JOBS = 250;
 /** About how many jobs a range has. Each refresh costs one `ZCOUNT` for each range. */
 const RANGE_JOBS = 2000;
-
-/** Finding a page takes up to this many commands, which are charged like jobs. */
-const PAGE_COST = 25;
 
 /** The jobs that died at or after `from`, and before `before`. They are read from the latest to the oldest. */
 interface Range {
@@ -52,6 +33,8 @@ interface Range {
   tallies: Tally[];
   /** The failed jobs whose tallies were dropped. */
   ungrouped: number;
+  /** When reading it began. */
+  readAt: number;
 }
 
 interface QueueCensus {
@@ -61,63 +44,54 @@ interface QueueCensus {
   checkedAt: number;
 }
 
-/** What is known about the dead jobs of one queue. */
-export interface DeadCount {
-  readonly tallies: Tally[];
-  /** The dead jobs read so far, including cancelled ones. */
-  readonly size: number;
-  /** The failed jobs that are in no tally. Some may have the cause of one. */
-  readonly ungrouped: number;
-  readonly isCounting: boolean;
-}
-
-/** A job that died of a cancellation, and left nothing to undo, is no failure. */
-export function isFailure({ job, stopCause }: Candidate): boolean {
-  return stopCause !== "requested" || job.cleanUp === "failed";
-}
-
 /** The dead jobs of all queues, shared by all viewers. */
 export class DeadCensus {
   readonly #engine: Engine;
   readonly #redactor: TextRedactor;
   readonly #limits: CensusLimits;
   readonly #queues = new Map<string, QueueCensus>();
-  #budget = { jobs: 0, bytes: 0, renewsAt: 0 };
-  /** Requests take turns, because they change the same ranges. */
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #budget: CensusBudget;
+  #rereadAt = -Infinity;
 
   constructor(engine: Engine, redactor: TextRedactor, limits = LIMITS) {
     this.#engine = engine;
     this.#redactor = redactor;
     this.#limits = limits;
+    this.#budget = new CensusBudget(engine.ports, limits);
   }
 
   /** Counts on, in the given order of queues and as far as the budget allows. Returns a count for each. */
-  count(names: readonly string[]): Promise<DeadCount[]> {
-    const endsAt = this.#engine.ports.clock.now() + REQUEST_MS_MAX;
-    const counted = this.#turn.then(() => this.#count(names, endsAt));
-    this.#turn = counted.catch(() => {});
-    return counted;
+  count(names: readonly string[]): Promise<Count[]> {
+    return this.#budget.inTurn((canRead) => this.#count(names, canRead));
   }
 
-  /** Forgets the queues that no longer have dead jobs. */
-  keepOnly(hasDeadJobs: (name: string) => boolean): void {
-    for (const name of this.#queues.keys()) if (!hasDeadJobs(name)) this.#queues.delete(name);
+  /** Forgets the other queues, such as those that no longer have dead jobs. */
+  keepOnly(isKept: (name: string) => boolean): void {
+    for (const name of this.#queues.keys()) if (!isKept(name)) this.#queues.delete(name);
   }
 
-  async #count(names: readonly string[], endsAt: number): Promise<DeadCount[]> {
-    const { clock } = this.#engine.ports;
-    const now = clock.now();
-    if (now >= this.#budget.renewsAt) this.#budget = { ...this.#limits, renewsAt: now + PERIOD_MS };
+  async #count(names: readonly string[], canRead: () => boolean): Promise<Count[]> {
+    const now = this.#engine.ports.clock.now();
     const queues = names.map((name) => this.#censusOf(name));
     const isUnderWay = queues.some(({ ranges }) => ranges.some(isUncounted));
     const due = queues.filter(({ checkedAt }) => !isUnderWay || now - checkedAt >= CHECK_EVERY_MS);
     await readEach(due, (queue) => this.#check(queue));
-    const canRead = () => this.#budget.jobs > 0 && this.#budget.bytes > 0 && clock.now() < endsAt;
+    if (!isUnderWay) this.#resetOldest(queues, now);
     for (const queue of queues)
       for (const range of queue.ranges) while (isUncounted(range) && canRead()) await this.#readPage(queue, range);
     this.#dropSmallTallies();
-    return queues.map(({ ranges }) => ({ ...sumOf(ranges), isCounting: ranges.some(isUncounted) }));
+    return queues.map(({ ranges }) => {
+      const isCounting = ranges.some(isUncounted);
+      return { ...sumOf(ranges), isCounting, isWhole: !isCounting };
+    });
+  }
+
+  #resetOldest(queues: readonly QueueCensus[], now: number): void {
+    const old = queues.flatMap(({ ranges }) => ranges).filter(({ readAt }) => now - readAt >= CHECK_EVERY_MS);
+    const [oldest] = old.sort((a, b) => a.readAt - b.readAt);
+    if (oldest === undefined || now - this.#rereadAt < CHECK_EVERY_MS) return;
+    Object.assign(oldest, uncounted(oldest));
+    this.#rereadAt = now;
   }
 
   #censusOf(name: string): QueueCensus {
@@ -139,7 +113,7 @@ export class DeadCensus {
     const [latest] = await readScoredPage(engine, { key, cursor: undefined, limit: 1, ascending: false });
     const from = ranges[0]?.before ?? 0;
     if (latest !== undefined && latest.score >= from) ranges.unshift(uncounted({ from, before: latest.score + 1 }));
-    this.#budget.jobs -= ranges.length;
+    this.#budget.charge(ranges.length);
     queue.ranges = ranges;
     queue.checkedAt = engine.ports.clock.now();
   }
@@ -148,11 +122,10 @@ export class DeadCensus {
     const engine = this.#engine;
     const request = { key: keys.dead, cursor: range.cursor, limit: PAGE_JOBS, ascending: false };
     const page = (await readScoredPage(engine, request)).filter(({ score }) => score >= range.from);
-    const read = await Promise.all(page.map(({ id }) => readCandidate(engine, keys, id)));
-    const dead = read.flatMap((each) => (each?.job.state === "dead" ? each : []));
-    this.#budget.jobs -= PAGE_COST + page.length;
-    this.#budget.bytes -= dead.reduce((sum, { lastError = "" }) => sum + bytesOf(lastError).length, 0);
-    const tallies = dead.filter(isFailure).map(({ job }) => tallyOf(job, this.#redactor));
+    const ids = page.map(({ id }) => id);
+    const { failures, bytes } = await readFailures({ engine, queue: keys.queue }, ids);
+    const tallies = failures.filter(({ job }) => job.state === "dead").map((each) => tallyOf(each, this.#redactor));
+    range.readAt = Math.min(range.readAt, engine.ports.clock.now());
     range.tallies = mergeTallies([...range.tallies, ...tallies]);
     range.size += page.length;
     const last = page[PAGE_JOBS - 1];
@@ -162,22 +135,20 @@ export class DeadCensus {
       ranges.splice(ranges.indexOf(range) + 1, 0, uncounted({ from: range.from, before: last.score }));
       range.from = last.score;
     }
-    // An embedded engine replies without yielding to the event loop.
-    await new Promise<void>((resolve) => engine.ports.later(resolve));
+    await this.#budget.chargePage({ jobs: page.length, bytes });
   }
 
   #dropSmallTallies(): void {
     const ranges = [...this.#queues.values()].flatMap((queue) => queue.ranges);
     if (ranges.reduce((sum, { tallies }) => sum + tallies.length, 0) <= this.#limits.tallies) return;
-    const share = Math.ceil(this.#limits.tallies / ranges.length);
-    for (const range of ranges)
-      range.ungrouped += jobCountOf(range.tallies.sort((a, b) => b.count - a.count).splice(share));
+    for (const range of ranges) range.ungrouped += dropSmall(range.tallies, this.#limits.tallies / ranges.length);
   }
 }
 
 function uncounted({ from, before }: Pick<Range, "from" | "before">): Range {
   // No ID sorts before "!", so this skips every job that died at `before`.
-  return { from, before, cursor: cursorAfter({ score: before, id: "!" }), size: 0, tallies: [], ungrouped: 0 };
+  const cursor = cursorAfter({ score: before, id: "!" });
+  return { from, before, cursor, size: 0, tallies: [], ungrouped: 0, readAt: Infinity };
 }
 
 function isUncounted({ cursor }: Range): boolean {
@@ -199,7 +170,10 @@ function joinSmall(ranges: readonly Range[]): Range[] {
     const later = joined.at(-1);
     if (later === undefined || isUncounted(later) || isUncounted(range) || later.size + range.size > RANGE_JOBS)
       joined.push(range);
-    else joined[joined.length - 1] = { ...later, ...sumOf([later, range]), from: range.from };
+    else {
+      const readAt = Math.min(later.readAt, range.readAt);
+      joined[joined.length - 1] = { ...later, ...sumOf([later, range]), from: range.from, readAt };
+    }
   }
   return joined;
 }

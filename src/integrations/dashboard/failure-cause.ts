@@ -5,127 +5,85 @@
  * doubt, causes stay apart: an extra group is safer than a retry that reaches the jobs of another fault.
  */
 
-import type { JobSummary } from "../../features/search/job-summary.ts";
+import { hashOf } from "../../core/support/hash.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { MASK, STATUS, splitAtValues } from "./failure-values.ts";
 
-/** This many messages that differ only in quoted values, URL paths or unresolved hosts count as one cause. */
-const VARIANTS_MIN = 5;
+/** Fixed text at the even indexes, and values between them. Joined, they are the name of a group. */
+export type Cause = readonly string[];
 
-/** A place in a message that has more values than this holds data, not a code. */
+/** Replaces a value that many messages together have shown to be data. Unlike a mask, it matches any value. */
+const ANY = "⋯";
+
+/** Codes repeat and IDs do not. Values are data above the first bound if few repeat, and above the second always. */
 const CODES_MAX = 16;
+const REPEATED_CODES_MAX = 100;
 
+/** About how much of a message a cause spells out. A value counts as a fixed length, so that it cannot move the cut. */
 const CHARACTERS_MAX = 500;
+const VALUE_CHARACTERS = 10;
 
-const MASK = "…";
-
-/** A mask, or a number that may turn out to be data. An error status after one of these words never does. */
-const VALUE =
-  /…|(?<![\w.-])(?!(?<=(?:http|smtp|status|code|error|returned|responded|replied)(?: with)?\W{1,2})[45]\d\d\b)\d+(?![\w-])/gi;
-
-/** What comes before a code or a port, and after a quantity. */
-const CODE_LABEL = /(?:(?:code|status|errno|signal|error)\W{1,3}|(?:[a-z\]]|\.\d+|::1):)$/i;
-const UNIT = /^ ?(?:ms|s|seconds|bytes|[kmg]i?b)\b/i;
-
-/** The text by which a job is grouped. A mismatch has no error of its own, and its last one may be long past. */
-export function failureOf(job: Pick<JobSummary, "error" | "errorDetail" | "blocked">): string | undefined {
-  const { error, errorDetail, blocked } = job;
-  if (blocked !== undefined && blocked.reason !== "failing") return "The deployed code does not match the steps";
-  return errorDetail === undefined ? error : `${error} — ${errorDetail}`;
+/** The cause of one failure. `suffix` has what is never masked, such as the error's code. */
+export function causeOf(message: string | undefined, suffix = ""): Cause {
+  const parts = splitAtValues(message || "No error was recorded");
+  let [last, room] = [0, CHARACTERS_MAX];
+  for (; last < parts.length - 1 && (parts[last] ?? "").length + VALUE_CHARACTERS < room; last += 2)
+    room -= (parts[last] ?? "").length + VALUE_CHARACTERS;
+  return [...parts.slice(0, last), shortened(parts.slice(last).join(""), room) + shortened(suffix, CHARACTERS_MAX)];
 }
 
-/**
- * Masks addresses, IDs and quantities. Numbers that may be codes stay: those of three digits, ports and named codes.
- */
-export function causeOf(error: string | undefined): string {
-  if (!error) return "No error was recorded";
-  const words = /[\w.+-]+@[\w.-]+|[\w-]+(?:\.\d+)*/g;
-  return error.slice(0, CHARACTERS_MAX).replace(words, (word, at: number, text: string) => {
-    if (!/[\d@]/.test(word) || /^[A-Z]{1,5}\d$|Error$/.test(word)) return word;
-    const isNamed = /^\d{1,5}$/.test(word) && CODE_LABEL.test(text.slice(Math.max(0, at - 20), at));
-    const mayBeCode = (isNamed || /^(?:0|[1-9]\d\d)$/.test(word)) && !UNIT.test(text.slice(at + word.length));
-    return mayBeCode ? word : MASK;
-  });
-}
-
-/** Whether an error belongs to the group named `cause`. */
-export function hasCause(error: string | undefined, cause: string): boolean {
-  const wanted = valuesOf(cause);
-  const fits = (own: string) =>
-    shapeOf(own) === shapeOf(cause) && valuesOf(own).every((value, at) => wanted[at] === MASK || wanted[at] === value);
-  const own = causeOf(error);
-  return fits(own) || fits(patternOf(own));
-}
-
-/** Groups jobs by cause, keeping their order. */
-export function groupByCause<Job extends { readonly error: string | undefined }>(
-  jobs: readonly Job[],
-): Map<string, Job[]> {
-  return mergeCauses(jobs.map((job) => [causeOf(job.error), job]));
-}
-
-/**
- * Groups items by their causes, and masks what the causes together show to be data. A group's name is a cause again, so
- * the groups of several batches can be merged later.
- */
-export function mergeCauses<Item>(items: readonly (readonly [cause: string, item: Item])[]): Map<string, Item[]> {
-  const causes = [...new Set(items.map(([cause]) => cause))];
-  const merged = maskNumbers(maskVariants(causes));
-  const names = new Map(causes.map((cause, at) => [cause, merged[at]]));
-  const groups = new Map<string, Item[]>();
-  for (const [cause, item] of items) {
-    const name = names.get(cause) ?? cause;
-    const members = groups.get(name) ?? [];
-    members.push(item);
-    groups.set(name, members);
+/** Whether a job's own cause belongs to the group of that name. */
+export function hasCause(cause: Cause, name: string): boolean {
+  let from = 0;
+  for (const [at, part] of cause.entries()) {
+    const expected = at % 2 === 1 && name.startsWith(ANY, from) ? ANY : part;
+    if (!name.startsWith(expected, from)) return false;
+    from += expected.length;
   }
-  return groups;
-}
-
-/** Replaces causes by their pattern if it has several variants. */
-function maskVariants(causes: readonly string[]): string[] {
-  const variants = setsOf(causes.map((cause) => [shapeOf(patternOf(cause)), shapeOf(cause)]));
-  return causes.map((cause) => {
-    const pattern = patternOf(cause);
-    const shapes = variants.get(shapeOf(pattern)) ?? new Set();
-    // An action on a group named like the pattern covers every variant, so they must be listed together.
-    return shapes.size >= VARIANTS_MIN || shapes.has(shapeOf(pattern)) ? pattern : cause;
-  });
-}
-
-/** Masks a number if the same message has many others in its place, or one that cannot be a code. */
-function maskNumbers(causes: readonly string[]): string[] {
-  const placeOf = (cause: string, at: number) => `${at} ${shapeOf(cause)}`;
-  const seen = setsOf(
-    causes.flatMap((cause) => valuesOf(cause).map((value, at) => [placeOf(cause, at), value] as const)),
-  );
-  return causes.map((cause) => {
-    let at = 0;
-    return cause.replace(VALUE, (value) => {
-      const values = seen.get(placeOf(cause, at++)) ?? new Set();
-      return values.has(MASK) || values.size > CODES_MAX ? MASK : value;
-    });
-  });
+  return from === name.length;
 }
 
 /**
- * Also masks quoted values, URL paths and unresolved hosts, which can be data or can be what tells two faults apart.
+ * Groups items by their causes, in their order, and masks what the causes together show to be data. The groups of
+ * several batches can be merged again.
  */
-function patternOf(cause: string): string {
-  return cause
-    .replace(/(?<!\w)(["'`]).*?\1(?!\w)/g, "$1…$1")
-    .replace(/(:\/\/[^\s/]+\/)[^\s"'`]+/g, "$1…")
-    .replace(/(getaddrinfo \w+ )[^\s)]+/g, "$1…");
+export function mergeCauses<Item extends { readonly cause: Cause; readonly count: number }>(
+  items: readonly Item[],
+): { cause: Cause; members: Item[] }[] {
+  const dataOf = new Map<Item, boolean[]>();
+  const shapeOf = ({ cause }: Item) => JSON.stringify(cause.filter((_, at) => at % 2 === 0));
+  for (const alike of Map.groupBy(items, shapeOf).values()) {
+    const places = (alike[0] as Item).cause.map((_, at) => at % 2 === 1 && isData(alike, at));
+    for (const item of alike) dataOf.set(item, places);
+  }
+  const groups = new Map<string, { cause: Cause; members: Item[] }>();
+  for (const item of items) {
+    const cause = item.cause.map((part, at) => (dataOf.get(item)?.[at] ? ANY : part));
+    const group = groups.get(cause.join("")) ?? { cause, members: [] };
+    group.members.push(item);
+    groups.set(cause.join(""), group);
+  }
+  return [...groups.values()];
 }
 
-function shapeOf(cause: string): string {
-  return cause.replace(VALUE, MASK);
+/** Whether messages that are otherwise alike have data at one place. Statuses are no evidence of that. */
+function isData(alike: readonly { readonly cause: Cause; readonly count: number }[], at: number): boolean {
+  const values = new Set(alike.map(({ cause }) => cause[at] ?? ""));
+  if (values.has(ANY)) return true;
+  const evidence = alike.filter(({ cause }) => !STATUS.test(cause[at] ?? ""));
+  const jobs = evidence.reduce((sum, { count }) => sum + count, 0);
+  // Each mask stands for an ID of its own.
+  const masked = evidence.reduce((sum, { cause, count }) => sum + (cause[at] === MASK ? count : 0), 0);
+  const distinct = masked + [...values].filter((value) => value !== MASK && !STATUS.test(value)).length;
+  return values.size > 1 && distinct > Math.min(REPEATED_CODES_MAX, Math.max(CODES_MAX, jobs / 2));
 }
 
-function valuesOf(cause: string): string[] {
-  return cause.match(VALUE) ?? [];
+/** A long text ends in a checksum, because what tells two faults apart may come late, as in a JSON body. */
+function shortened(text: string, characters: number): string {
+  return text.length <= characters ? text : `${text.slice(0, characters).toWellFormed()}… ${checksumOf(text)}`;
 }
 
-function setsOf(entries: readonly (readonly [key: string, value: string])[]): Map<string, Set<string>> {
-  const sets = new Map<string, Set<string>>();
-  for (const [key, value] of entries) sets.set(key, (sets.get(key) ?? new Set<string>()).add(value));
-  return sets;
+/** Tells texts apart without showing them. */
+export function checksumOf(text: string): string {
+  return `#${hashOf([bytesOf(text)])[0].toString(36)}`;
 }

@@ -94,6 +94,17 @@ except ValueError as error:
   expect(stdout).toBe("ValueError: bad\n    at row (/my secret/a.py:1)\n\n    at <module> (<string>:4)");
 });
 
+it("stores the code of any exception, as the Node.js worker does", PATIENT, async () => {
+  const program = `
+from echomq.errors import error_text
+for code in ("card_declined", 21610, True, None, print):
+    error = ValueError("no")
+    error.code = code
+    print(error_text(error).partition("code: ")[2] or "-")`;
+  const { stdout } = await run(PYTHON, ["-c", program]);
+  expect(stdout.trim().split("\n")).toEqual(['"card_declined"', "21610", "-", "-", "-"]);
+});
+
 it("keeps a message from passing for a rejection", PATIENT, async () => {
   const program = `
 from echomq.errors import error_text

@@ -1,6 +1,6 @@
 /** Counts the errors of a group of steps. Like the Failures page, it joins those that differ only in numbers or IDs. */
 
-import { groupByCause } from "../../../src/integrations/dashboard/failure-cause.ts";
+import { causeOf, mergeCauses } from "../../../src/integrations/dashboard/failure-cause.ts";
 import { hasTrouble, type Line } from "./line.ts";
 import type { Run } from "./segments.ts";
 
@@ -12,11 +12,11 @@ export function errorsOf(steps: readonly Line[], { errors }: Run): { text: strin
   for (const { step, undo } of steps.filter(hasTrouble))
     for (const { error } of [...(step?.failures ?? []), ...(undo?.failures ?? [])])
       counts.set(error, (counts.get(error) ?? 0) + 1);
-  const causes = groupByCause([...counts].map(([at, count]) => ({ error: errors[at], count })));
-  return [...causes]
-    .map(([cause, variants]) => ({
-      text: (variants.length === 1 && variants[0]?.error) || cause,
-      count: countOf(variants),
+  const failures = [...counts].map(([at, count]) => ({ error: errors[at], cause: causeOf(errors[at]), count }));
+  return mergeCauses(failures)
+    .map(({ cause, members }) => ({
+      text: (members.length === 1 && members[0]?.error) || cause.join(""),
+      count: countOf(members),
     }))
     .sort((a, b) => b.count - a.count);
 }

@@ -35,8 +35,8 @@ function When({ group: { nextAttemptAt, stoppedCount, latest }, kind }: { group:
 }
 
 function Entry({ group, kind, examined }: { group: Group; kind: Kind; examined: number }) {
-  const { queue, cause, count, mayHaveMore, names, steps, codes, latest } = group;
-  const facts = [queue, names.join(", "), steps.length > 0 && `step ${steps.join(", ")}`, codes.join(", ")];
+  const { queue, cause, count, mayHaveMore, names, steps, latest } = group;
+  const facts = [queue, names.join(", "), steps.length > 0 && `step ${steps.join(", ")}`];
   const filter = filterOf(group, kind);
   return (
     <div class="entry row">
@@ -82,23 +82,21 @@ function Entry({ group, kind, examined }: { group: Group; kind: Kind; examined: 
   );
 }
 
-type CardProps = Groups & { title: string; kind: Kind; isCounting?: boolean; empty?: ComponentChildren };
+type CardProps = Groups & { title: string; kind: Kind; empty?: ComponentChildren };
 
 /** Says which of the jobs the groups cover. */
-function coverageOf({ examined, total, kind, isCounting }: CardProps): string {
+function coverageOf({ examined, total, isWhole }: CardProps): string {
   const all = plural(total, "job");
-  if (isCounting) return `Still counting: ${number(examined)} of ${all} so far`;
-  if (examined === total) return all;
-  if (kind === "dead") return `${all}, of which ${number(total - examined)} have causes too rare to group`;
-  return `${kind === "blocked" ? "A sample of" : "The latest"} ${number(examined)} of ${all}`;
+  if (!isWhole) return `Still counting: ${number(examined)} of ${all} so far`;
+  return examined === total ? all : `${all}, of which ${number(total - examined)} have causes too rare to group`;
 }
 
 function GroupCard(props: CardProps) {
-  const { groups, groupCount, examined, kind, isCounting } = props;
+  const { groups, groupCount, examined, kind, isWhole } = props;
   const unlisted = groups.reduce((left, { count }) => left - count, examined);
   return (
     <Card title={props.title} tools={<small>{coverageOf(props)}</small>}>
-      {groups.length === 0 && !isCounting && props.empty}
+      {groups.length === 0 && isWhole && props.empty}
       {groups.map((group) => (
         <Entry key={group.queue + group.cause} group={group} kind={kind} examined={examined} />
       ))}
@@ -111,7 +109,7 @@ function GroupCard(props: CardProps) {
   );
 }
 
-/** Refreshes every ten seconds, because each read checks every range of dead jobs and samples the other failures. */
+/** Refreshes every ten seconds, because each read checks every range of dead jobs and recounts the other failures. */
 export function Failures(props: { queue?: string }) {
   return (
     <Loaded of={useRead("failures", { queue: props.queue }, 10_000)}>

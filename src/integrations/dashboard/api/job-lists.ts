@@ -5,7 +5,6 @@
 
 import * as v from "valibot";
 import { findId } from "../../../features/command/id-lookup.ts";
-import { readEach } from "../../../features/command/job-place.ts";
 import { CLEANED_STATES } from "../../../features/command/operator-commands.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
 import { counted } from "../../../features/health/queue-check.ts";
@@ -30,8 +29,7 @@ import { countWaits } from "../../../features/search/wait-counts.ts";
 import { withStepFailures } from "../../../features/search/workflow-steps.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { BATCH_JOBS } from "../batch-jobs.ts";
-import { isFailure } from "../dead-census.ts";
-import { failureOf, hasCause } from "../failure-cause.ts";
+import { inGroup } from "../failure-group.ts";
 import { jobFilterOf, SHOWN_STATES, searchShown } from "../shown-states.ts";
 import { WorkTimeReader } from "../work-time.ts";
 import {
@@ -96,8 +94,7 @@ type Search = InputOf<typeof FILTER> & { readonly limit: number; readonly end?: 
 async function search(queue: QueueCore, { cause, cursor, limit, end, ...filter }: Search, services: Services) {
   assertSearchable(filter, services);
   const page = await searchShown(queue, filter, { limit, cursor, from: end });
-  const matches = page.jobs.filter(hasShownError(services, { cause, error: filter.error }) ?? (() => true));
-  const found = cause === undefined ? matches : await withoutCancellations(queue, matches);
+  const found = (await withShownError(queue, { ...filter, cause }, services)?.(page.jobs)) ?? page.jobs;
   return { ...page, jobs: found.map((job) => services.redactor.summary(job)) };
 }
 
@@ -116,16 +113,6 @@ async function readBatch(
   }
   assertSearchable(filter, services);
   return await scanPage(new MatchSelector(context, jobFilterOf(filter)), { limit: BATCH_JOBS, cursor, from: end });
-}
-
-/** The Failures page counts no job that died of a cancellation, whose reason can read like any error. */
-async function withoutCancellations(queue: QueueCore, found: readonly JobSummary[]): Promise<JobSummary[]> {
-  const { engine, keys } = queue[CONTEXT];
-  const kept = await readEach(found, async (job) => {
-    const cancelled = job.state === "dead" && job.isCancelled ? await readCandidate(engine, keys, job.id) : undefined;
-    return cancelled === undefined || isFailure(cancelled) ? [job] : [];
-  });
-  return kept.flat();
 }
 
 /** One page. Finished jobs are listed newest first, others in queue order. */
@@ -258,12 +245,17 @@ export const bulkPreview = queueEndpoint(
 
 const { cursor: _cursor, ...CANCEL_FILTER } = FILTER;
 
-/** Tests whether a job is in the Failures page's group `cause`, if given. A search for an `error` skips hidden ones. */
-function hasShownError({ redactor }: Services, { cause, error }: Record<"cause" | "error", string | undefined>) {
+/** Selects the jobs in the Failures page's group `cause`, if given. A search for an `error` skips hidden ones. */
+function withShownError(
+  queue: QueueCore,
+  { cause, error, state }: Partial<Record<"cause" | "error" | "state", string | undefined>>,
+  { redactor }: Services,
+) {
   if ((cause ?? error) === undefined) return undefined;
-  return (job: JobSummary): boolean =>
-    (error === undefined || !redactor.hidesChild(job.blocked)) &&
-    (cause === undefined || hasCause(failureOf(redactor.summary(job)), cause));
+  return async (found: JobSummary[]): Promise<JobSummary[]> => {
+    const shown = found.filter((job) => error === undefined || !redactor.hidesChild(job.blocked));
+    return cause === undefined ? shown : await inGroup(queue[CONTEXT], shown, { cause, state }, redactor);
+  };
 }
 
 /** Counts the jobs that {@link cancelJobs} would cancel. Passing `until` on protects jobs that arrive afterwards. */
@@ -275,7 +267,7 @@ export const cancelCount = queueEndpoint(CANCEL_FILTER, async (queue, { cause, .
     queue[CONTEXT],
     { ...jobFilterOf(filter), until },
     { dryRun: true, onSkip },
-    { isWanted: hasShownError(services, { cause, error: filter.error }) },
+    { wantedAmong: withShownError(queue, { ...filter, cause }, services) },
   );
   return { count: counts.cancelled, marked: counts.marked, until, ...warned(sparedWarnings(skipped.undo_owed)) };
 });
@@ -288,7 +280,7 @@ export const cancelJobs = queueEndpoint(
   { ...CANCEL_FILTER, ids: IDS },
   async (queue, { ids, cause, ...filter }, services) => {
     assertSearchable(filter, services);
-    const isWanted = hasShownError(services, { cause, error: filter.error });
+    const wantedAmong = withShownError(queue, { ...filter, cause }, services);
     const { skipped, onSkip } = countSkips();
     const implied = ids ? undefined : await ImpliedMatches.forAction(queue[CONTEXT], jobFilterOf(filter));
     let cancelled = 0;
@@ -299,7 +291,7 @@ export const cancelJobs = queueEndpoint(
         known = cancelled + done;
       };
       const options = { reason: "Cancelled from the dashboard", onProgress, onSkip };
-      const counts = await cancelMatches(queue[CONTEXT], each, options, { isWanted, implied }).catch(
+      const counts = await cancelMatches(queue[CONTEXT], each, options, { wantedAmong, implied }).catch(
         (error: unknown) => {
           if (known === 0 && isEchoMQError(error) && error.code.startsWith("invalid_")) throw error;
           const applied = known === 0 ? "Some jobs may have been" : `At least ${counted(known, "job")} had been`;

@@ -51,7 +51,11 @@ export async function handleAction(services: Services, request: ActionRequest): 
     await services.log.record({ ...entry, ...failureOf(error) });
     throw error;
   } finally {
-    if (isTried) await request.onTried(input["queue"] as string | undefined);
+    const queue = input["queue"] as string | undefined;
+    // Cancelled dead jobs stay in the dead set, so the census would not notice them at once.
+    if (isTried && (name.startsWith("cancel") || input["change"] === "cancel"))
+      services.census.dead.keepOnly((other) => other !== (queue ?? other));
+    if (isTried) await request.onTried(queue);
   }
 }
 

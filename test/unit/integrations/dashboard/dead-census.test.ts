@@ -60,7 +60,7 @@ it("counts every dead job once, and then reads only what has changed", async () 
   const { engine, kill, killMany, groups, post } = setup();
   const rare = await kill("Error: rare");
   await killMany(2099, (n) => `Error: Stripe responded ${n < 1100 ? 503 : 402} for order ${n}`);
-  const stripe = { "Error: Stripe responded 503 for order …": 1100, "Error: Stripe responded 402 for order …": 999 };
+  const stripe = { "Error: Stripe responded 503 for order ⋯": 1100, "Error: Stripe responded 402 for order …": 999 };
   expect(await groups()).toEqual({ ...stripe, "Error: rare": 1 });
   await post("changeJob", { queue: "q", id: rare, change: "remove" });
   await killMany(4, () => "Error: new");

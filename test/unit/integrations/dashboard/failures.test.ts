@@ -4,8 +4,11 @@
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
 import { expect, it } from "vitest";
+import { CONTEXT } from "../../../../src/features/queue/queue-context.ts";
 import type { Handler } from "../../../../src/index.ts";
 import type { DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { TextRedactor } from "../../../../src/integrations/dashboard/text-redactor.ts";
+import { WaitingCensus } from "../../../../src/integrations/dashboard/waiting-census.ts";
 import { stepWorld } from "../../../support/worlds/test-world.ts";
 import { failing } from "../../features/steps/step-functions.ts";
 import { pageOf } from "./page-of.ts";
@@ -14,10 +17,16 @@ function failedFetch(cause: unknown): never {
   throw new TypeError("fetch failed", { cause: new Error(String(cause)) });
 }
 
+function failWithCode(code: unknown): never {
+  throw Object.assign(new Error("Not charged"), { code });
+}
+
 const HANDLERS: Record<string, Handler> = {
   fine() {},
   fetch: ({ data }) => failedFetch(data),
   fetchStep: ({ data }, { step }) => step.run("post", () => failedFetch(data)),
+  coded: ({ data }) => failWithCode(data),
+  codedStep: ({ data }, { step }) => step.run("pay", () => failWithCode(data)),
   mail: failing("SMTP is down"),
   other: failing("secret problem"),
   flow: (_, { step }) => step.run("send", failing("SMTP is down")),
@@ -146,8 +155,8 @@ it("groups that share a headline are told apart by their innermost cause, also a
   const expected = (headline: string) => causes.map((cause) => `${headline} (caused by Error: ${cause})`);
   expect(labels(retrying.groups)).toEqual(expected("TypeError: fetch failed"));
   expect(labels(groups)).toEqual([
-    ...expected('EchoMQError: Step "post" failed: fetch failed'),
-    ...expected("deadline exceeded"),
+    ...expected('EchoMQError: Step "post" failed: fetch failed').map((text) => `${text} (TypeError)`),
+    ...expected("deadline exceeded (caused by TypeError: fetch failed)"),
   ]);
   const [cause] = expected("TypeError: fetch failed");
   const request = { queue: "q", state: "retrying", change: "promote", limit: 10, cause };
@@ -156,9 +165,9 @@ it("groups that share a headline are told apart by their innermost cause, also a
 
 it("many hosts that cannot be resolved are one group", async () => {
   const { get, queue, world } = setup();
-  for (const host of "abcde") await queue.add("fetch", `getaddrinfo ENOTFOUND ${host}.example`);
+  for (const host of "abcdefghijklmnopq") await queue.add("fetch", `getaddrinfo ENOTFOUND ${host}.example`);
   await world.clock.advance("11s");
-  expect((await get("failures")).retrying.groups).toMatchObject([{ count: 5 }]);
+  expect((await get("failures")).retrying.groups).toMatchObject([{ count: 17 }]);
 });
 
 it("a cause is not shown while errors are redacted", async () => {
@@ -170,11 +179,83 @@ it("a cause is not shown while errors are redacted", async () => {
   expect(JSON.stringify(failures)).not.toContain("secret");
 });
 
-it("looks past cancelled jobs, but lists one that was cancelled after its death", async () => {
-  const { queue, run, get } = setup();
+it.each([
+  ["coded", {}],
+  ["codedStep", {}],
+  ["coded", { redact: true }],
+])("one message of %s with two codes is two groups, with %j", async (name, options) => {
+  const { get, queue, world } = setup(options);
+  for (const code of ["card/declined", "card/declined", "P1001"])
+    for (const attempts of [1, 2]) await queue.add(name, code, { attempts });
+  await world.clock.advance("11s");
+  const { retrying, ...dead } = await get("failures");
+  for (const [state, { groups }] of Object.entries({ dead, retrying })) {
+    expect(groups).toMatchObject([{ count: 2 }, { count: 1 }]);
+    for (const { cause, count } of groups) expect(await get("count", { state, cause })).toMatchObject({ count });
+    expect(JSON.stringify(groups).includes("card/declined")).toBe(!("redact" in options));
+  }
+});
+
+it("redaction keeps statuses and the codes of a JSON body apart, without showing them", async () => {
+  const { get, queue, world } = setup({ redact: true });
+  for (const cause of ["HTTP 402 for ada", "HTTP 402 for bob", "HTTP 503", '{"code":"declined"}', '{"code":"down"}'])
+    await queue.add("fetch", cause);
+  await world.clock.advance("11s");
+  const { groups } = (await get("failures")).retrying;
+  expect(groups.map(({ count }) => count)).toEqual([2, 1, 1, 1]);
+  expect(JSON.stringify(groups)).not.toMatch(/HTTP|declined/);
+});
+
+it("a retrying group leaves out the blocked workflows that have its error, and so do its actions", async () => {
+  const { queue, world } = stepWorld(HANDLERS, { worker: { workflows: { flow: { ifExhausted: "block" } } } });
+  const { get } = pageOf(world, "q");
+  for (const backoff of ["1s", "1h"] as const) await queue.add("flow", {}, { attempts: 2, backoff });
+  await world.clock.advance("11s");
+  const { retrying, blocked } = await get("failures");
+  expect([retrying.groups, blocked.groups]).toMatchObject([[{ count: 1 }], [{ count: 1 }]]);
+  expect(await get("count", { state: "retrying", cause: retrying.groups[0].cause })).toMatchObject({ count: 1 });
+  const filter = { state: "scheduled", blocked: true, cause: blocked.groups[0].cause };
+  expect(await get("count", filter)).toMatchObject({ count: 1 });
+});
+
+it.each(["the dashboard", "another process"])("a dead job leaves its group when %s cancels it", async (by) => {
+  const { queue, run, get, post, world } = setup();
   const { id } = await queue.add("mail", {}, { attempts: 1 });
-  await run(...times(3, "sleeper"));
-  await queue.cancelJobs({ since: new Date(0) });
+  await queue.add("mail", {}, { attempts: 1 });
   await run();
-  expect(await get("failures")).toMatchObject({ total: 1, groups: [{ latest: { id, isCancelled: true } }] });
+  const [{ cause, count }] = (await get("failures")).groups;
+  if (by === "the dashboard") await post("cancelJobs", { ids: [id] });
+  else await queue.cancel(id).then(() => world.clock.advance("10s"));
+  expect([count, await get("failures")]).toMatchObject([2, { total: 1, groups: [{ count: 1 }] }]);
+  expect(await get("count", { state: "dead", cause })).toMatchObject({ count: 1 });
+});
+
+it("counts every retrying job, however many have a later error", { tags: "slow" }, async () => {
+  const { get, queue, run } = setup();
+  for (const [data, length] of Object.entries({ A: 300, B: 400, C: 1000 })) {
+    await queue.addBulk(Array.from({ length }, () => ({ name: "coded", data })));
+    await run();
+  }
+  const groups = [1000, 400, 300].map((count) => ({ count, mayHaveMore: false }));
+  expect((await get("failures")).retrying).toMatchObject({ total: 1700, groups });
+});
+
+it("a count of retrying jobs goes on with each request, and the next one shows the last until it ends", async () => {
+  const { queue, run, world } = setup();
+  await run(...times(260, "mail"));
+  const limits = { jobs: 100, bytes: 1e9, tallies: 10 };
+  const census = new WaitingCensus(
+    queue[CONTEXT].engine,
+    new TextRedactor({ authorize: () => true }),
+    "retrying",
+    limits,
+  );
+  async function after(ms: number) {
+    world.clock.shift(ms);
+    const [{ size, isWhole, isCounting }] = await census.count(["q"]);
+    return `${size}${isWhole ? "" : "+"}${isCounting ? " counting" : ""}`;
+  }
+  expect([await after(0), await after(0), await after(2000)]).toEqual(["250+ counting", "250+ counting", "260"]);
+  await run("other");
+  expect([await after(0), await after(2000), await after(31_000)]).toEqual(["260 counting", "261", "250+ counting"]);
 });

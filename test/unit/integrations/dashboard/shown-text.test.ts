@@ -7,7 +7,7 @@ import { parseJobError } from "../../../../src/features/job/job-error.ts";
 import { json, PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
 import type { JobError } from "../../../../src/index.ts";
 import { ActionLog } from "../../../../src/integrations/dashboard/action-log.ts";
-import { causeOf, failureOf, groupByCause } from "../../../../src/integrations/dashboard/failure-cause.ts";
+
 import { checkOptions } from "../../../../src/integrations/dashboard/options.ts";
 import { encodeText, parseExactly, previewOf } from "../../../../src/integrations/dashboard/payload-text.ts";
 import { schemaExample } from "../../../../src/integrations/dashboard/schema-example.ts";
@@ -54,34 +54,6 @@ describe("a preview", () => {
   ])("of %s can be parsed without rounding a whole number: %s", (text, isExact) => {
     if (isExact) expect(parseExactly(text)).toEqual(JSON.parse(text));
     else expect(() => parseExactly(text)).toThrow('write it as a string, "9007199254740993"');
-  });
-});
-
-describe("the cause of a failure", () => {
-  it.each([
-    [undefined, "No error was recorded"],
-    ["", "No error was recorded"],
-    ["status: 503 from 10.20.30.40", "status: 503 from …"],
-    ["HTTP 200, code 4040, code 1404", "HTTP 200, code 4040, code 1404"],
-    ["order 4041 took 404 ms at db:5432", "order … took … ms at db:5432"],
-    ["S3Error: EC2 lost S33 and aB1", "S3Error: EC2 lost … and …"],
-    ["mail to ada.l+x@example.test bounced", "mail to … bounced"],
-    ["x ".repeat(251), "x ".repeat(250)],
-  ])("is found in %j", (error, cause) => {
-    expect(causeOf(error)).toBe(cause);
-  });
-
-  it.each([
-    [undefined, "old"],
-    [{ reason: "failing" }, "old"],
-    [{ reason: "step" }, "The deployed code does not match the steps"],
-  ])("of a job that is blocked by %j is %j", (blocked, text) => {
-    expect(failureOf({ error: "old", blocked } as never)).toBe(text);
-  });
-
-  it("keeps four quoted values apart", () => {
-    const errors = [..."abcd"].map((key) => `No key "${key}"`);
-    expect([...groupByCause(errors.map((error) => ({ error }))).keys()]).toEqual(errors);
   });
 });
 
