@@ -1,5 +1,7 @@
 /** The states in which rows start. Each function prepares a scene with `size` items, and is not timed. */
 
+import { randomUUID } from "node:crypto";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { dataOf, JOB, QUEUE, range, until } from "./scene.mjs";
 
@@ -19,12 +21,50 @@ export const delayed = (scene) => scene.fill(() => ({ delay: HOUR_MS }));
 /** One job in each lane. BullMQ has no lanes, and gets plain jobs. */
 export const inLanes = (scene) => scene.fill((at) => (scene.isBullmq ? {} : { lane: laneOf(at) }));
 
-/** Adds jobs, and lets each die. */
-export async function dead(scene) {
-  await scene.fill(() => ({ attempts: 1 }));
+/** Adds jobs, and lets each die. `optionsOf` returns further options of each. */
+export async function dead(scene, optionsOf = () => ({})) {
+  await scene.fill((at) => ({ attempts: 1, ...optionsOf(at) }));
   const worker = scene.worker(() => Promise.reject(new Error("No such address")));
   await until(worker, "failed", scene.size);
   await worker.close();
+}
+
+/** Ordered lanes, each held by a dead job. */
+export async function held(scene) {
+  await scene.queue.setLimits({ lanes: { ordered: true } });
+  await dead(scene, (at) => ({ lane: laneOf(at) }));
+}
+
+/** Turns history on, with a new SQLite database. */
+export async function recording(scene) {
+  const { library, folder } = scene;
+  scene.history = `sqlite:${join(folder, `${randomUUID()}.db`)}`;
+  scene.definition = library.defineQueue(QUEUE, { jobs: { [JOB]: {} }, history: { age: "forever" } });
+  const options = { ...scene.options, history: scene.history };
+  scene.queue = scene.keep(new library.Queue(scene.definition, options));
+  await using archiver = new library.Archiver(scene.definition, options);
+  await archiver.waitUntilReady();
+}
+
+/** Completes the jobs of a queue that is `recording`, and archives them unless `history` is `false`. */
+export async function run({ library, definition, options, size, ...scene }, history = scene.history) {
+  const handlers = definition.handlers({ [JOB]: () => RESULT });
+  await using worker = new library.Worker(definition, handlers, { ...options, history, concurrency: 20 });
+  await until(worker, "completed", size);
+}
+
+/** Completed jobs whose snapshots wait for an archiver. */
+export async function recorded(scene, optionsOf) {
+  await recording(scene);
+  await scene.fill(optionsOf);
+  await run(scene, false);
+}
+
+/** Completed jobs that are only in the database. */
+export async function archived(scene, optionsOf) {
+  await recorded(scene, optionsOf);
+  await using archiver = new scene.library.Archiver(QUEUE, { ...scene.options, history: scene.history });
+  await archiver.flush();
 }
 
 /** Completed jobs that are kept, with their results and statistics. */
@@ -40,8 +80,8 @@ export async function schedulers({ queue, size }) {
   await Promise.all(range(size, upsert));
 }
 
-/** Adds workflows, and runs them until each waits or is blocked. Returns their worker. */
-export async function workflows(scene, handler) {
+/** Adds workflows, and runs them until each is in `state`: by default, waiting or blocked. Returns their worker. */
+export async function workflows(scene, handler, state = "scheduled") {
   const { library, options, size } = scene;
   const definition = library.defineQueue(QUEUE, {
     workflows: {
@@ -53,7 +93,7 @@ export async function workflows(scene, handler) {
   const worker = scene.keep(
     new library.Worker(definition, definition.handlers({ [JOB]: handler }), { ...options, concurrency: 100 }),
   );
-  await eventually(async () => (await scene.counts()).scheduled === size);
+  await eventually(async () => (await scene.counts())[state] === size);
   return worker;
 }
 

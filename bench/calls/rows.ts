@@ -25,6 +25,7 @@ import { OUTBOX_ROWS } from "./row/outbox.mjs";
 import { SCHEDULER_ROWS } from "./row/scheduler.mjs";
 import { SETTING_ROWS } from "./row/setting.mjs";
 import { STREAM_ROWS } from "./row/stream.mjs";
+import { TENANT_ROWS } from "./row/tenant.mjs";
 import { WORKER_ROWS } from "./row/worker.mjs";
 import { WORKFLOW_ROWS } from "./row/workflow.mjs";
 
@@ -51,6 +52,7 @@ export const ROWS = Object.entries<RowSource>({
   ...STREAM_ROWS,
   ...OUTBOX_ROWS,
   ...HISTORY_ROWS,
+  ...TENANT_ROWS,
 }).map(([name, row]) => ({
   ...USUAL,
   ...row,

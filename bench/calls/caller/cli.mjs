@@ -18,7 +18,7 @@ export function openCli(row) {
       const format = args[0] === "export" ? [] : ["--json"];
       const child = spawn(process.execPath, ["--require", REPORTER, MAIN, ...args, ...format], {
         cwd: scene.folder,
-        env: { ECHOMQ_URL: scene.url },
+        env: { ECHOMQ_URL: scene.url, ECHOMQ_HISTORY: scene.history },
         stdio: ["ignore", "pipe", "pipe", "pipe"],
       });
       const [[code], output, errors, us] = await Promise.all([once(child, "close"), ...child.stdio.slice(1).map(text)]);

@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { everyCall, everyJob, leaves, onePerCallMore, passes, shows, stores, theRest } from "../checks.mjs";
-import { completed, dead, delayed, HOUR_MS, RESULT, waiting } from "../given.mjs";
+import { completed, dead, delayed, HOUR_MS, held, RESULT, waiting } from "../given.mjs";
 import { addressOf, dataOf, JOB, QUEUE, range } from "../scene.mjs";
 
 const HTTP_BULK_MAX = 1000;
@@ -11,6 +11,7 @@ const DEDUPLICATION_IDS = 10;
 const LINE = "connected";
 
 const itemOf = (at) => ({ name: JOB, data: dataOf(at) });
+const taggedOf = (at) => ({ tags: [`user:${at}`] });
 const deduplicationOf = (at) => `user-${at % DEDUPLICATION_IDS}`;
 const debounceOf = (at, ttl = HOUR_MS) => ({
   delay: HOUR_MS,
@@ -47,6 +48,18 @@ export const JOB_ROWS = {
     python: (_, at) => ["add", [JOB, dataOf(at)]],
     check: leaves("pending", onePerCallMore),
   },
+  "add-tagged": {
+    given: (scene) => scene.fill(taggedOf),
+    echomq: ({ queue }, at) => queue.add(JOB, dataOf(at), taggedOf(at)),
+    cli: (_, at) => ["add", QUEUE, JOB, "--tag", ...taggedOf(at).tags],
+    python: (_, at) => ["add", [JOB, dataOf(at)], taggedOf(at)],
+    check: stores(async ({ queue }) => (await queue.searchJobs({ tag: taggedOf(0).tags[0] })).jobs.length, 2),
+  },
+  "add-temporal": {
+    given: delayed,
+    echomq: ({ queue }, at) => queue.add(JOB, dataOf(at), { delay: Temporal.Duration.from({ hours: 1 }) }),
+    check: leaves("scheduled", onePerCallMore),
+  },
   "add-deduplicated": {
     given: deduplicated,
     echomq: ({ queue }, at) => queue.add(JOB, dataOf(at), { deduplication: { id: deduplicationOf(at) } }),
@@ -78,6 +91,12 @@ export const JOB_ROWS = {
     bullmq: true,
     cli: () => ["add", QUEUE, JOB, "--file", "jobs.jsonl"],
     http: ({ size }) => ["/bulk", { jobs: range(size, itemOf) }],
+    check: leaves("pending", everyJob),
+  },
+  "addBulk-iterated": {
+    isPerItem: true,
+    sizes: [1000, 10_000],
+    echomq: ({ queue, size }) => queue.addBulk(range(size, itemOf).values()),
     check: leaves("pending", everyJob),
   },
   "addBulk-csv": {
@@ -182,6 +201,15 @@ export const JOB_ROWS = {
     bullmq: ({ jobs }, at) => jobs[at].retry(),
     cli: ({ ids }, at) => ["retry", QUEUE, ids[at]],
     check: leaves("pending", everyCall),
+  },
+  "retry-held": {
+    of: "held lanes",
+    sizes: [100, 1000],
+    calls: 100,
+    given: held,
+    echomq: ({ queue, ids }, at) => queue.retry(ids[at]),
+    cli: ({ ids }, at) => ["retry", QUEUE, ids[at]],
+    check: stores(({ queue }) => queue.getHeldLaneCount(), theRest),
   },
   promote: {
     given: delayed,

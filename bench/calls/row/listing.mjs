@@ -1,7 +1,7 @@
 /** Listing and counting jobs, workers and queues. */
 
 import { everyJob, passes, shows, stores } from "../checks.mjs";
-import { completed, dead, eventually, HOUR_MS, inLanes, laneOf, waiting } from "../given.mjs";
+import { completed, dead, eventually, HOUR_MS, held, inLanes, laneOf, waiting } from "../given.mjs";
 import { addressOf, allPages, dataOf, JOB, QUEUE, range, until } from "../scene.mjs";
 
 const PAGE = 100;
@@ -52,6 +52,18 @@ export const LISTING_ROWS = {
     echomq: ({ queue, size }) => allPages("jobs", (page) => queue.searchJobs({ payload: addressOf(size - 1) }, page)),
     cli: ({ size }) => ["search", QUEUE, "--payload", addressOf(size - 1)],
   },
+  "searchJobs-iterated": {
+    ...SEARCH,
+    sizes: [100, 1000],
+    echomq: ({ queue }) => Array.fromAsync(queue.searchJobs({ state: "pending" })),
+  },
+  "searchJobs-dead": {
+    ...LIST,
+    sizes: [100, 1000],
+    given: dead,
+    echomq: ({ queue }) => Array.fromAsync(queue.searchJobs({ state: "dead" })),
+    cli: ({ size }) => ["dead", QUEUE, "--limit", String(size)],
+  },
   listJobs: {
     ...LIST,
     echomq: ({ queue }) => allPages("jobs", (page) => queue.listJobs("pending", page)),
@@ -98,15 +110,10 @@ export const LISTING_ROWS = {
     check: shows(everyJob),
   },
   getHeldLaneCount: {
+    of: "held lanes",
     sizes: [100, 1000],
     calls: 20,
-    async given(scene) {
-      await scene.queue.setLimits({ lanes: { ordered: true } });
-      await scene.fill((at) => ({ attempts: 1, lane: `account-${at}` }));
-      const worker = scene.worker(() => Promise.reject(new Error("Out of service")));
-      await until(worker, "failed", scene.size);
-      await worker.close();
-    },
+    given: held,
     echomq: ({ queue }) => queue.getHeldLaneCount(),
     check: shows(everyJob),
   },
@@ -127,6 +134,15 @@ export const LISTING_ROWS = {
     echomq: ({ queue }) => queue.getProblems(),
     cli: () => ["status", QUEUE],
     check: shows("dying"),
+  },
+  "getProblems-held": {
+    of: "held lanes",
+    sizes: [100, 1000],
+    calls: 5,
+    given: held,
+    echomq: ({ queue }) => queue.getProblems(),
+    cli: () => ["status", QUEUE],
+    check: shows("lane_held"),
   },
   getStats: {
     sizes: [200, 1000],

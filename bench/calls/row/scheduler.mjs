@@ -20,6 +20,17 @@ export const SCHEDULER_ROWS = {
     cli: (_, at) => ["repeat", "add", QUEUE, `new-${at}`, "--pattern", cronOf(at).pattern, "--tz", cronOf(at).tz],
     check: stores(countAll, ({ size, calls }) => size + calls),
   },
+  "searchJobs-scheduler": {
+    ...USUAL,
+    calls: 5,
+    async given(scene) {
+      await schedulers(scene);
+      await Promise.all(range(scene.size, (at) => scene.queue.runJobScheduler(schedulerOf(at))));
+    },
+    echomq: ({ queue }, at) => Array.fromAsync(queue.searchJobs({ scheduler: schedulerOf(at) })),
+    cli: (_, at) => ["search", QUEUE, "--scheduler", schedulerOf(at)],
+    check: shows((_, at) => schedulerOf(at)),
+  },
   syncJobSchedulers: {
     ...USUAL,
     isPerItem: true,

@@ -1,7 +1,7 @@
 /** A queue's stored settings, and opening and closing it. */
 
 import { passes, shows, stores } from "../checks.mjs";
-import { waiting } from "../given.mjs";
+import { held, waiting } from "../given.mjs";
 import { dataOf, JOB, QUEUE } from "../scene.mjs";
 
 /** Each call sets another number, so that none of them finds its work done. */
@@ -32,6 +32,11 @@ export const SETTING_ROWS = {
     cli: () => ["pause", QUEUE],
     check: stores(({ queue }) => queue.isPaused(), true),
   },
+  resume: {
+    given: after(({ queue }) => queue.pause()),
+    cli: () => ["resume", QUEUE],
+    check: stores(({ queue }) => queue.isPaused(), false),
+  },
   isPaused: {
     given: after(({ queue }) => queue.pause()),
     echomq: ({ queue }) => queue.isPaused(),
@@ -44,6 +49,15 @@ export const SETTING_ROWS = {
     bullmq: setBullmqLimit,
     cli: (_, at) => ["limits", QUEUE, "--concurrency", String(numberOf(at))],
     check: stores(readLimits, lastNumber),
+  },
+  "setLimits-onDead": {
+    of: "held lanes",
+    sizes: [100, 1000],
+    isPerItem: true,
+    given: held,
+    echomq: ({ queue }) => queue.setLimits({ lanes: { onDead: "continue" } }),
+    cli: () => ["limits", QUEUE, "--lane-on-dead", "continue"],
+    check: stores(({ queue }) => queue.getHeldLaneCount(), 0),
   },
   limits: {
     given: after((scene) => (scene.isBullmq ? setBullmqLimit : setLimits)(scene, 0)),

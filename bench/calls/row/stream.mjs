@@ -1,6 +1,6 @@
 /** Streams of records. */
 
-import { everyJob, onePerCallMore, passes, stores } from "../checks.mjs";
+import { everyJob, onePerCallMore, passes, shows, stores } from "../checks.mjs";
 import { addressOf, QUEUE, range } from "../scene.mjs";
 
 const STREAM = "paid";
@@ -33,7 +33,19 @@ export const STREAM_ROWS = {
     echomq: ({ stream, size }) => stream.appendBatch(range(size, recordOf)),
     check: stores(length, everyJob),
   },
-  "EventStream.read": { ...READ, echomq: ({ stream, size }) => stream.read({ count: size }) },
+  "EventStream.read": {
+    ...READ,
+    echomq: ({ stream, size }) => stream.read({ count: size }),
+    cli: ({ size }) => ["stream", "read", QUEUE, STREAM, "--count", String(size)],
+    check: shows(({ size }) => addressOf(size - 1)),
+  },
+  "EventStream.trim": {
+    ...USUAL,
+    isPerItem: true,
+    echomq: ({ stream }) => stream.trim({ maxLength: 1 }),
+    cli: () => ["stream", "trim", QUEUE, STREAM, "--keep", "1"],
+    check: stores(length, 1),
+  },
   "EventStream.tail": {
     ...READ,
     async echomq({ stream, size }) {

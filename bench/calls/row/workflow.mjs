@@ -1,5 +1,7 @@
 /** Calls on workflows that wait for a message or are blocked. BullMQ has none of them. */
 
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { everyCall, everyJob, leaves, shows } from "../checks.mjs";
 import { RESULT, workflows } from "../given.mjs";
 import { JOB, QUEUE } from "../scene.mjs";
@@ -14,8 +16,16 @@ async function approval(_, { step }) {
 
 const fail = () => Promise.reject(new Error("The carrier is down"));
 
-async function stopped(scene, handler) {
-  await (await workflows(scene, handler)).close();
+async function stopped(scene, handler, state) {
+  await (await workflows(scene, handler, state)).close();
+}
+
+/** A handler that dies at its second step. */
+function shipping({ library }) {
+  return async (_, { step }) => {
+    await step.run("quote", () => 30);
+    await step.run("ship", () => Promise.reject(new library.UnrecoverableError("No such address")));
+  };
 }
 
 const awaitingApproval = (scene) => stopped(scene, approval);
@@ -73,6 +83,25 @@ export const WORKFLOW_ROWS = {
     calls: 20,
     given: blockedAtStep,
     echomq: ({ queue }) => queue.getBlockedCounts(),
+    check: shows(everyJob),
+  },
+  "retryJobs-fromStep": {
+    ...USUAL,
+    isPerItem: true,
+    given: (scene) => stopped(scene, shipping(scene), "dead"),
+    echomq: ({ queue }) => queue.retryJobs({}, { fromStep: "quote" }),
+    cli: () => ["retry", QUEUE, "--all", "--from-step", "quote"],
+    check: leaves("pending", everyJob),
+  },
+  checkReplay: {
+    ...USUAL,
+    isPerItem: true,
+    async given(scene) {
+      await awaitingApproval(scene);
+      writeFileSync(join(scene.folder, "approval.mjs"), `export default ${approval}`);
+    },
+    echomq: ({ library, queue }) => library.checkReplay(queue, approval),
+    cli: () => ["check-replay", QUEUE, "approval.mjs"],
     check: shows(everyJob),
   },
   completeStep: {

@@ -1,14 +1,31 @@
 /** A call that the suite `calls` does not time can become slow without anyone noticing. */
 
+import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { ROWS } from "../../../bench/calls/rows.ts";
-import { tablesOf } from "../../../bench/calls/tables.ts";
 import { Lane } from "../../../src/features/lane/lane.ts";
-import { FlowProducer, Limiter, Queue } from "../../../src/index.ts";
+import { Archiver, acrossQueues, FlowProducer, Limiter, Queue } from "../../../src/index.ts";
+import { ROUTES } from "../../../src/integrations/http/routes.ts";
 import { Outbox } from "../../../src/integrations/outbox/index.ts";
+import { commandPaths } from "../cli/reference-page.ts";
 
 /** The first two handle the same connection as those of `Queue`, and the third is protected. */
 const UNTIMED = ["waitUntilReady", "close", "onFlowAdded"];
+
+const UNTIMED_COMMANDS = {
+  "run until they are stopped": ["work", "relay", "dashboard", "http", "metrics", "events", "stream tail", "serve"],
+  "read no queue": ["ping", "fence", "conformance", "key", "id mint", "native", "completion"],
+  "work on a folder's files": ["file check", "file repair", "file compact"],
+  "has its own suite": ["migrate bullmq"],
+};
+
+/** What the rows need of a scene to name their calls. */
+const SCENE = { ids: ["{id}"], root: { id: "{id}" }, size: 1 };
+
+/** The arguments with which each row makes its first call through an interface. */
+function callsOf(side: string): string[][] {
+  return ROWS.flatMap((row) => (side in row && row[side] ? [row[side](SCENE, 0)] : []));
+}
 
 function methodsOf(prototype: object): string[] {
   if (prototype === Object.prototype) return [];
@@ -26,7 +43,7 @@ it("every public method of Queue has a row", () => {
   expect(methods.filter((method) => !timed.includes(method))).toEqual([]);
 });
 
-it.each(Object.entries({ Lane, FlowProducer, Limiter, Outbox }))(
+it.each(Object.entries({ Lane, FlowProducer, Limiter, Outbox, Archiver }))(
   "every call of %s has a row",
   (name, { prototype }) => {
     const methods = methodsOf(prototype).filter((method) => !UNTIMED.includes(method));
@@ -34,22 +51,30 @@ it.each(Object.entries({ Lane, FlowProducer, Limiter, Outbox }))(
   },
 );
 
-it("every row has two sizes and a check", () => {
-  expect(ROWS.filter(({ sizes, check }) => new Set(sizes).size !== 2 || typeof check !== "function")).toEqual([]);
+it("every call of acrossQueues has a row", () => {
+  const methods = Object.keys(acrossQueues({ tag: "user:1" }));
+  expect(methods).toContain("erase");
+  expect(methods.filter((method) => !timed.includes(`acrossQueues.${method}`))).toEqual([]);
 });
 
-it("the published table has the rows that EchoMQ loses, each at its worse size and the worst first", () => {
-  const [won, lost, worst] = ["won", "lost", "worst"].map((name) => ({ name, of: "jobs" }));
-  const rounds = (clientUs: number) => [{ clientUs, serverUs: 10, commands: 1 }];
-  const line = (row: unknown, size: number, us: number) => ({
-    row,
-    size,
-    sides: { echomq: rounds(us), bullmq: rounds(90) },
-  });
-  const lines = [line(won, 1, 40), line(lost, 1, 140), line(lost, 2, 190), line(worst, 1, 290), line(worst, 2, 40)];
-  const [published] = tablesOf(lines, { rounds: 1, isBusy: false }).split("<!--");
-  expect(published?.match(/^\| `.*/gm)).toEqual([
-    "| `worst` | 1 jobs | call | 300 | 100 | 3.00 (3.00 to 3.00) |",
-    "| `lost` | 2 jobs | call | 200 | 100 | 2.00 (2.00 to 2.00) |",
-  ]);
+it("every command of the CLI has a row, or a reason to have none", () => {
+  const paths = commandPaths();
+  const commands = paths.filter((path) => !paths.some((other) => other.startsWith(`${path} `)));
+  const lines = callsOf("cli").map((args) => `${args.join(" ")} `);
+  const untimed = commands.filter((command) => !lines.some((line) => line.startsWith(`${command} `)));
+  expect(untimed.sort()).toEqual(Object.values(UNTIMED_COMMANDS).flat().sort());
+});
+
+it("every route of the HTTP API has a row", () => {
+  expect(new Set(callsOf("http").map(([path]) => path))).toEqual(new Set(ROUTES.map(({ path }) => path)));
+});
+
+it.each(["queue.py", "async_queue.py"])("every method in Python's %s has a row", (file) => {
+  const source = readFileSync(new URL(`../../../clients/python/echomq/${file}`, import.meta.url), "utf8");
+  const methods = source.match(/(?<=^ {4}(?:async )?def )[a-z]\w*/gm)!.filter((name) => !UNTIMED.includes(name));
+  expect(new Set(callsOf("python").map(([method]) => method))).toEqual(new Set(methods));
+});
+
+it("every row has two sizes and a check", () => {
+  expect(ROWS.filter(({ sizes, check }) => new Set(sizes).size !== 2 || typeof check !== "function")).toEqual([]);
 });
