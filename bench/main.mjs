@@ -1,4 +1,4 @@
-/** `npm run bench`: measures rows, checks the guard's baseline, or runs a feature suite. See README.md. */
+/** `npm run bench`: measures rows, checks the guard's baseline, or runs a feature suite. See results/README.md. */
 
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
@@ -38,16 +38,19 @@ async function compareQueues(options) {
 /** A suite is a program that measures one feature and prints Markdown. */
 function runSuite(name, args) {
   const isSaved = args.includes("--save");
-  const selection = args.find((arg) => /^--(?:row|side|list)\b/.test(arg));
-  if (isSaved && selection)
-    throw new Error(`--save replaces all of a suite's results, so it cannot take ${selection}.`);
+  const has = (flag) => args.some((arg) => arg.split("=")[0] === flag);
+  const refused = ["--side", "--part", "--list", "--seed-only", ...(name === "calls" ? [] : ["--row"])].find(has);
+  if (isSaved && refused) throw new Error(`--save replaces whole results, so it cannot take ${refused}.`);
   installPeers();
+  const machine = describeRun({ quick: has("--quick") });
   const file = fileURLToPath(new URL(`suite/${name}.mjs`, import.meta.url));
   const { status, stdout } = spawnSync(process.execPath, [file, ...args.filter((arg) => arg !== "--save")], {
+    encoding: "utf8",
     stdio: ["ignore", isSaved ? "pipe" : "inherit", "inherit"],
   });
   if (isSaved) process.stdout.write(stdout);
-  if (isSaved && (status === 0 || status === EXIT_MISSED_TARGET)) saveSuite(name, stdout, describeRun({}));
+  if (isSaved && (status === 0 || status === EXIT_MISSED_TARGET))
+    saveSuite(name, stdout, { machine, isPartial: has("--row") });
   return status ?? 1;
 }
 

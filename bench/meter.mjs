@@ -42,6 +42,19 @@ export function startMeter(serverPid) {
   };
 }
 
+/** Returns a function that reports the CPU µs since now of the processes that `listPids` returns at both times. */
+export async function startProcessMeter(listPids) {
+  const times = async () => new Map((await listPids()).map((pid) => [pid, processorUs(pid) ?? 0]));
+  const before = await times();
+  return async () =>
+    (await times()).entries().reduce((sum, [pid, us]) => sum + Math.max(0, us - (before.get(pid) ?? 0)), 0);
+}
+
+/** Returns the IDs of PostgreSQL's processes: one for each connection, and those in the background. */
+export async function backendsOf(client) {
+  return (await client.query("SELECT pid FROM pg_stat_activity")).rows.map(({ pid }) => pid);
+}
+
 /** `share` is between 0 and 1. */
 export function percentile(values, share) {
   const sorted = Float64Array.from(values).sort();

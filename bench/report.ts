@@ -148,8 +148,12 @@ function headOf(machine: Machine): string[] {
 
 export function conditionsOf(machine: Conditions): string[] {
   const rounds = `${machine.rounds} ${machine.rounds === 1 ? "round" : "rounds"}`;
+  return [`Medians of ${rounds}, each in a new process on an empty server.`, ...caveatsOf(machine)];
+}
+
+/** The sentences on what makes a run less reliable. */
+export function caveatsOf(machine: Conditions): string[] {
   return [
-    `Medians of ${rounds}, each in a new process on an empty server.`,
     ...(machine.isQuick ? ["A quick run of small counts, in which starting up weighs more."] : []),
     ...(machine.isBusy ? [`The machine was busy with other work (load ${machine.load}): compare within a row.`] : []),
   ];

@@ -1,6 +1,6 @@
 /** The process that runs one row with one library. The suite starts it with `startRemote`. */
 
-import { processorUs } from "../meter.mjs";
+import { backendsOf, startProcessMeter } from "../meter.mjs";
 import { ask, infoOf } from "../wire.ts";
 import { openCli } from "./caller/cli.mjs";
 import { openPython } from "./caller/python.mjs";
@@ -66,12 +66,12 @@ export async function open({ name, isBullmq, server, folder, python, postgresUrl
 async function measure(timed, scene, server) {
   const commandCount = async () => Number((await infoOf(server.url, "stats")).total_commands_processed);
   const commandsBefore = await commandCount();
-  const timesBefore = await serverTimes(scene, server);
+  const { client } = scene;
+  const readServers = await startProcessMeter(async () => [server.pid, ...(client ? await backendsOf(client) : [])]);
   const before = process.cpuUsage();
   const { results, otherUs = 0 } = await timed();
   const { user, system } = process.cpuUsage(before);
-  let serverUs = 0;
-  for (const [pid, us] of await serverTimes(scene, server)) serverUs += us - (timesBefore.get(pid) ?? 0);
+  const serverUs = await readServers();
   // The first `INFO` is among the commands.
   return {
     results,
@@ -79,10 +79,4 @@ async function measure(timed, scene, server) {
     serverUs,
     commands: (await commandCount()) - commandsBefore - 1,
   };
-}
-
-/** Returns the CPU time of Valkey, and of each PostgreSQL process if the row has a database. */
-async function serverTimes({ client }, server) {
-  const backends = client === undefined ? [] : (await client.query("SELECT pid FROM pg_stat_activity")).rows;
-  return new Map([server, ...backends].map(({ pid }) => [pid, processorUs(pid) ?? 0]));
 }

@@ -1,4 +1,4 @@
-/** Prints the results of the suite `calls`: first the rows that EchoMQ loses, and then all of them. */
+/** Prints the results of the suite `calls`. */
 
 import { type Spread, shown, spread } from "../report.ts";
 import { median, table, whole } from "../steps/table.mjs";
@@ -15,9 +15,6 @@ interface Line {
   readonly size: number;
   readonly sides: Partial<Record<string, readonly Round[]>>;
 }
-
-/** The benchmark page shows a suite's results up to this line. */
-export const END_OF_PAGE = "<!-- not on the benchmark page -->";
 
 /** The sides of a row, with their titles. */
 export const SIDES = {
@@ -43,23 +40,11 @@ function ratioCell(line: Line): string {
   return ratios ? `${ratios.median.toFixed(2)} (${ratios.min.toFixed(2)} to ${ratios.max.toFixed(2)})` : "";
 }
 
-function labelsOf({ row, size }: Line): string[] {
-  return [`\`${row.name}\``, `${whole(size)} ${row.of}`, row.isPerItem ? "item" : "call"];
-}
-
-function lossTable(lost: readonly Line[]): string {
-  const cellsOf = (line: Line) => [
-    medianOf(line.sides.echomq, cpuOf),
-    medianOf(line.sides.bullmq, cpuOf),
-    ratioCell(line),
-  ];
-  const rows = lost.map((line) => [...labelsOf(line), ...cellsOf(line)]);
-  return table(["Row", "Size", "Per", "EchoMQ, µs", "BullMQ, µs", "Ratio"], rows, 3);
-}
-
-function fullTable(lines: readonly Line[]): string {
+export function tableOf(lines: readonly Line[], rounds: number): string {
   const rows = lines.map((line) => [
-    ...labelsOf(line),
+    `\`${line.row.name}\``,
+    `${whole(line.size)} ${line.row.of}`,
+    line.row.isPerItem ? "item" : "call",
     ...Object.keys(SIDES).map((side) => medianOf(line.sides[side], cpuOf)),
     ratioCell(line),
     medianOf(line.sides.echomq, ({ serverUs }) => serverUs),
@@ -67,26 +52,8 @@ function fullTable(lines: readonly Line[]): string {
     medianOf(line.sides.bullmq, ({ commands }) => commands),
   ]);
   const details = ["Ratio", "API, server only", "API, commands", "BullMQ, commands"];
-  return table(["Row", "Size", "Per", ...Object.values(SIDES), ...details], rows, 3);
-}
+  return `Times are CPU µs of client and server, as medians of ${rounds} rounds.
+A ratio is the API's time over BullMQ's.
 
-export function tablesOf(lines: readonly Line[], { rounds, isBusy }: { rounds: number; isBusy: boolean }): string {
-  const compared = lines.filter(ratiosOf);
-  const ratioOf = (line: Line) => ratiosOf(line)?.median ?? 0;
-  const lost = compared.filter((line) => ratioOf(line) > 1).sort((a, b) => ratioOf(b) - ratioOf(a));
-  const countRows = (some: readonly Line[]) => new Set(some.map(({ row }) => row)).size;
-  const worst = lost.filter((line) => line === lost.find(({ row }) => row === line.row));
-  return `Of ${countRows(lines)} rows, ${countRows(compared)} have a counterpart in BullMQ. EchoMQ uses more CPU in these \
-${worst.length}, each at its worse size.
-The figures are client plus server CPU time, as medians of ${rounds} rounds. A ratio is EchoMQ's time over BullMQ's,
-with its range. \`results/calls.txt\` has every row ([method](#the-suite-calls)).\
-${isBusy ? "\nThe machine was busy with other work." : ""}
-
-${lossTable(worst)}
-
-${END_OF_PAGE}
-
-All rows. Times are CPU µs.
-
-${fullTable(lines)}`;
+${table(["Row", "Size", "Per", ...Object.values(SIDES), ...details], rows, 3)}`;
 }

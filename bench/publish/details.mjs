@@ -1,20 +1,37 @@
-/** The figures of the benchmark page: every row, the cost gate's footprint and every suite. */
+/** The figures of the benchmark page: the rows and suites that help a user to choose or to size, and the footprint. */
 
 import { readFileSync } from "node:fs";
-import { END_OF_PAGE } from "../calls/tables.ts";
 import { COLUMNS } from "../columns.ts";
-import { conditionsOf, shown } from "../report.ts";
-import { ROWS } from "../rows.mjs";
+import { shown } from "../report.ts";
 import { table } from "../steps/table.mjs";
-import { groupBy, hasRow, readRow, readSuites } from "./results.mjs";
+import { readExcerpts } from "./excerpts.ts";
+import { lostCalls } from "./lost-calls.ts";
+import { readOutputs, readRow } from "./results.mjs";
+
+/** The rows that the page shows. The others stay in results/. */
+const JOB_ROWS = [
+  "ordinary-single",
+  "ordinary-single-10-defined",
+  "ordinary-backlog",
+  "ordinary-backlog-defined",
+  "ordinary-slow-20",
+  "ordinary-slow-20-defined",
+  "ordinary-tenant-limits-defined",
+  "process-100",
+  "network-1ms",
+  "add-1",
+  "bulk-1000",
+];
+const MEMORY_ROWS = ["memory", "memory-retries"];
+
+/** Those on single jobs and workflows come before the memory. */
+const LEADING_EXCERPTS = 2;
 
 /** The title of each published count, with the keys of the baseline that add up to it. */
 const FOOTPRINT = {
   "Round trips before a process's first add resolves": ["first add: round trips"],
   "An idle worker's commands a minute": ["idle worker: commands a minute"],
-  "The same, with a scheduler": ["idle worker, scheduler: commands a minute"],
-  "The same, with a delayed job": ["idle worker, delayed job: commands a minute"],
-  "The same, with both": ["idle worker, delayed job and scheduler: commands a minute"],
+  "The same, with a delayed job and a scheduler": ["idle worker, delayed job and scheduler: commands a minute"],
   "Commands to add and process a job of a backlog in 100 lanes": laneKeys("100-lanes"),
   "The same, in ordered lanes": laneKeys("100-ordered-lanes"),
   "The same, with a default concurrency and rate": laneKeys("100-limited-lanes"),
@@ -23,8 +40,6 @@ const FOOTPRINT = {
   "Calls for an agent of 50 steps": ["workflows-agent: calls a job"],
   "Commands for that agent": ["workflows-agent: commands a job"],
 };
-
-const MEMORY_ROWS = ["memory", "memory-retries"];
 
 function laneKeys(row) {
   return ["add", "backlog"].map((phase) => `${row} ${phase} lua: commands a job`);
@@ -43,7 +58,7 @@ function shownLines({ lines }) {
   return throughput.length > 0 ? throughput : lines;
 }
 
-function tableOf(results) {
+function tableOf(results, markOf) {
   const columns = COLUMNS.filter(({ name }) =>
     results.some(({ figures }) => figures.some(({ column }) => column === name)),
   );
@@ -53,9 +68,10 @@ function tableOf(results) {
       line.label,
       ...columns.map(({ name }) => (name in line.cells ? shown(line.cells[name].median) : "")),
       leadOf(line),
+      at === 0 ? markOf(result) : "",
     ]),
   );
-  return table(["Workload", "Measure", ...columns.map(({ title }) => title), "Lua's lead, range"], rows, 2);
+  return table(["Workload", "Measure", ...columns.map(({ title }) => title), "Lua's lead, range", "Run"], rows, 2);
 }
 
 function footprintTable() {
@@ -65,45 +81,32 @@ function footprintTable() {
   return table(["With Lua", "Count"], rows);
 }
 
-/** Names each run once. Returns that note, and a function that gives a result's mark, if it is from another run. */
-function runNotes(mainRun, results) {
-  const others = [...new Set(results.map(({ run }) => run))].filter((run) => run !== mainRun);
-  const markOf = (run) => `Run ${String.fromCharCode("B".charCodeAt(0) + others.indexOf(run))}`;
-  const list = others.map((run) => `- *${markOf(run)}:* ${run}.`).join("\n");
-  return {
-    legend:
-      others.length === 0
-        ? [`All figures are for ${mainRun}.`]
-        : [`Figures without a mark are for ${mainRun}. Compare figures only within one run.`, list],
-    noteOn: ({ run }) => (run === mainRun ? [] : [`*[${markOf(run)}](#measured).*`]),
-  };
-}
-
-/** A suite with many results leaves most of them in its file. */
-function shownPartOf({ text }) {
-  return text.split(END_OF_PAGE)[0].trim();
-}
-
 /** Returns the Markdown. */
-export function details(mainRun) {
-  const rows = ROWS.filter(({ name }) => !MEMORY_ROWS.includes(name) && hasRow(name)).map(({ name }) => readRow(name));
-  const memory = MEMORY_ROWS.filter(hasRow).map(readRow);
-  const suites = readSuites();
-  const { legend, noteOn } = runNotes(mainRun, [...rows, ...memory, ...suites]);
-  const timed = rows.map((result) => ({
-    ...result,
-    method: [...noteOn(result), ...conditionsOf(result.machine)].join("\n"),
-  }));
-  return [
-    ...legend,
+export function details() {
+  // Each run gets a letter when it is first used.
+  const letters = new Map();
+  const markOf = ({ run, caveats }) =>
+    letters.getOrInsert([`${run}.`, ...caveats].join(" "), String.fromCharCode("A".charCodeAt(0) + letters.size));
+  const excerpts = readExcerpts();
+  const section = ([title, parts]) => [
+    `### ${title}`,
+    ...parts.map((part) => `*Run ${markOf(part)}.*${part.text.startsWith("|") ? "\n\n" : "\n"}${part.text}`),
+  ];
+  const sections = [
     "### Jobs",
-    ...Object.entries(groupBy(timed, "method")).flatMap(([method, results]) => [method, tableOf(results)]),
+    tableOf(JOB_ROWS.map(readRow), markOf),
+    ...excerpts.slice(0, LEADING_EXCERPTS).flatMap(section),
     "### Memory",
-    ...memory.flatMap((result) => [...noteOn(result), tableOf([result])]),
-    "The suite `steps` measures a sleeping workflow.\n[Memory and capacity](../docs/operate/sizing.md) has estimates for other jobs.",
+    tableOf(MEMORY_ROWS.map(readRow), markOf),
+    "[Memory and capacity](../docs/operate/sizing.md) has estimates for other jobs, and for waiting workflows.",
     "### Footprint",
-    "These counts are the baseline of `guard --commands`, and do not depend on the machine.\nThey include the commands inside scripts, which some services bill.",
+    "These counts do not depend on the machine. They include the commands inside scripts, which some services bill.",
     footprintTable(),
-    ...suites.flatMap((suite) => [`### \`npm run bench -- ${suite.name}\``, ...noteOn(suite), shownPartOf(suite)]),
-  ].join("\n\n");
+    "### Other calls",
+    lostCalls(readOutputs("calls"), markOf),
+    ...excerpts.slice(LEADING_EXCERPTS).flatMap(section),
+  ];
+  return [...sections, "### Runs", [...letters].map(([run, letter]) => `- **${letter}:** ${run}`).join("\n")].join(
+    "\n\n",
+  );
 }

@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { details } from "./details.mjs";
-import { summary } from "./summary.ts";
+import { summary, workflowSummary } from "./summary.ts";
 
 const SECTION = /(?<=<!-- generated from bench\/results -->\n).*(?=<!-- end of figures -->)/s;
 
@@ -10,8 +10,8 @@ const SECTION = /(?<=<!-- generated from bench\/results -->\n).*(?=<!-- end of f
 export function pages(): { url: URL; text: string }[] {
   const { table, runs } = summary();
   return Object.entries({
-    "../../README.md": `${table}\n\n${runs.map((run) => `${run}.`).join("\n")}`,
-    "../README.md": details(runs[0]),
+    "../../README.md": [table, runs.map((run) => `${run}.`).join("\n"), workflowSummary(runs)].join("\n\n"),
+    "../README.md": details(),
   }).map(([path, figures]) => {
     const url = new URL(path, import.meta.url);
     const page = readFileSync(url, "utf8");

@@ -2,19 +2,20 @@
 
 import { writeFileSync } from "node:fs";
 import { writeFigures } from "./figures.ts";
-import { RESULTS, readSuiteRuns, runOf } from "./results.mjs";
+import { RESULTS, readOutputs, runOf } from "./results.mjs";
+import { formatOutputs, mergeOutputs } from "./suite-text.ts";
 
-function writeJson(name, value) {
-  writeFileSync(new URL(`${name}.json`, RESULTS), `${JSON.stringify(value, null, 2)}\n`);
+function save(file, text) {
+  writeFileSync(new URL(file, RESULTS), text);
+  writeFigures();
 }
 
 export function saveRow(result) {
-  writeJson(result.name, result);
-  writeFigures();
+  save(`${result.name}.json`, `${JSON.stringify(result, null, 2)}\n`);
 }
 
-export function saveSuite(name, markdown, machine) {
-  writeFileSync(new URL(`${name}.txt`, RESULTS), markdown);
-  writeJson("suite-runs", { ...readSuiteRuns(), [name]: runOf(machine) });
-  writeFigures();
+/** With `isPartial`, the rows that `text` lacks keep their results. */
+export function saveSuite(name, text, { machine, isPartial }) {
+  const output = { ...runOf(machine), text };
+  save(`${name}.txt`, formatOutputs(isPartial ? mergeOutputs(output, readOutputs(name)) : [output]));
 }

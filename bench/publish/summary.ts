@@ -3,6 +3,7 @@
 import { shown } from "../report.ts";
 import { table } from "../steps/table.mjs";
 import { figureOf, hasRow, readRow, readSuite } from "./results.mjs";
+import type { Output } from "./suite-text.ts";
 
 /** A figure of EchoMQ, how many times better it is than each peer's, and the runs that they came from. */
 interface Measure {
@@ -120,4 +121,21 @@ export function summary(): { table: string; runs: string[] } {
     table: [table(["Measure", "EchoMQ", "Against BullMQ"], cells), "", ...sentences].join("\n"),
     runs: [...new Set([...rows.map(([, line]) => line), ...others].flatMap(({ runs }) => runs))],
   };
+}
+
+/** The README's row beside DBOS. It names its run unless that is among those that the README has `named`. */
+export function workflowSummary(named: readonly string[]): string {
+  const orders = readSuite("orders") as Output & { name: string };
+  const leadOf = (label: string) => verdictOf(figureOf(orders, label, "Lead"));
+  const cpu = `${shown(figureOf(orders, "EchoMQ", "CPU, µs"))} µs`;
+  const row = ["CPU per workflow, with its record in PostgreSQL", cpu, leadOf("EchoMQ")];
+  return [
+    table(["Measure", "EchoMQ", `Against ${/DBOS [\d.]*\d/.exec(orders.text)?.[0]}`], [row]),
+    "",
+    "That is an order of four steps and a wait, with history on. It counts Node.js, Valkey and PostgreSQL.",
+    "DBOS syncs each step to disk, while a power failure can lose Valkey's last second.",
+    `If Valkey syncs every write too, EchoMQ is ${leadOf("EchoMQ, syncing every write")}.`,
+    ...(named.includes(orders.run) ? [] : [`${orders.run}.`]),
+    ...orders.caveats,
+  ].join("\n");
 }

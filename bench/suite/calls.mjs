@@ -1,5 +1,5 @@
 /**
- * The CPU time of every public call at two sizes, beside BullMQ. README.md has the method.
+ * The CPU time of every public call at two sizes, beside BullMQ. results/README.md has the method.
  * `npm run bench -- calls [--row NAME] [--side NAME] [--rounds N] [--quick] [--list]`
  */
 
@@ -10,9 +10,8 @@ import { parseArgs } from "node:util";
 import { startPostgres } from "../../tools/server/start-postgres.ts";
 import { startBenchServer } from "../bench-server.mjs";
 import { ROWS } from "../calls/rows.ts";
-import { SIDES, tablesOf } from "../calls/tables.ts";
+import { SIDES, tableOf } from "../calls/tables.ts";
 import { installClient } from "../python/environments.mjs";
-import { loadNow } from "../report.ts";
 import { checkNames, roundsOf } from "../runner/options.ts";
 import { takeTurns } from "../runner/take-turns.mjs";
 import { startRemote } from "../steps/remote.mjs";
@@ -87,7 +86,6 @@ async function measureRow(row, shared, keep) {
 }
 
 async function measureAll(folder) {
-  const { isBusy } = loadNow();
   const needsPython = rows.flatMap(sidesOf).some((side) => /python/i.test(side));
   const shared = { folder, python: needsPython ? await installClient(join(folder, "python")) : undefined };
   const lines = [];
@@ -101,7 +99,7 @@ async function measureAll(folder) {
       process.exitCode = 1;
     }
   }
-  return tablesOf(lines, { rounds, isBusy });
+  return tableOf(lines, rounds);
 }
 
 if (options.list) {

@@ -1,5 +1,5 @@
 /**
- * The speed and size of lasting history on SQLite and PostgreSQL, and its orders a second beside DBOS:
+ * The speed and size of lasting history on SQLite and PostgreSQL:
  * `npm run bench -- history [--data FOLDER] [--rows N] [--seed-only] [--quick]`.
  */
 
@@ -10,11 +10,9 @@ import { parseArgs } from "node:util";
 import { MIX_JOBS } from "../history/billing.ts";
 import { openPostgres, openSqlite } from "../history/databases.ts";
 import { measure } from "../history/measure.ts";
-import { orderRates } from "../history/orders.ts";
 import { seeded } from "../history/seed.ts";
 import { EXIT_MISSED_TARGET } from "../runner/exit-codes.mjs";
-import { readPackage } from "../runner/peers.mjs";
-import { ratio, table, whole } from "../steps/table.mjs";
+import { table, whole } from "../steps/table.mjs";
 
 const { values } = parseArgs({
   options: {
@@ -26,13 +24,10 @@ const { values } = parseArgs({
 });
 const ROWS = Number(values.rows ?? (values.quick ? 100_000 : 10_000_000));
 const FOLDER = resolve(values.data ?? join(tmpdir(), `echomq-history-${ROWS}`));
-const COUNTS = values.quick
-  ? { backlog: 5000, calls: 10, orders: 100, rounds: 1 }
-  : { backlog: 50_000, calls: 100, orders: 1000, rounds: 3 };
+const COUNTS = values.quick ? { backlog: 5000, calls: 10 } : { backlog: 50_000, calls: 100 };
 
 const ROWS_PER_SECOND_TARGET = 5000;
 const STALL_MS_TARGET = 20;
-const DBOS_RATIO_TARGET = 2;
 
 if (!Number.isInteger(ROWS) || ROWS < 2 * MIX_JOBS || ROWS > 1e9)
   throw new Error(`--rows must be a whole number from ${2 * MIX_JOBS} to a billion.`);
@@ -69,17 +64,13 @@ async function report(databases, seeds) {
   const results = [];
   for (const [at, database] of databases.entries())
     results.push({ title: database.title, seed: seeds[at], ...(await measure(database, seeds[at], COUNTS)) });
-  const [ours, theirs] = await orderRates(databases[1], COUNTS);
   const readCells = ({ jobs, medianMs, highMs, targetMs }) => [jobs, ms(medianMs, targetMs), ms(highMs, targetMs)];
   const phaseCells = ({ callMs, blockMs, isArchiving }) => [
     ms(callMs, STALL_MS_TARGET),
     ms(blockMs, isArchiving ? STALL_MS_TARGET : Infinity),
   ];
   const all = (part) => results.map((result) => result[part]);
-  const dbos = `DBOS ${readPackage(".").dependencies["@dbos-inc/dbos-sdk"]}`;
-  const lead = judged(ratio(ours, theirs), ours >= DBOS_RATIO_TARGET * theirs);
-  const orders = ["Orders a second", whole(ours), whole(theirs), lead, DBOS_RATIO_TARGET];
-  return `Each database has ${whole(ROWS)} rows ([method](#the-suite-history)). A bold figure misses its target.
+  return `Each database has ${whole(ROWS)} rows. A bold figure misses its target.
 
 ${archiverTable(results)}
 
@@ -89,9 +80,7 @@ ${pairedTable("Read, ms", ["jobs", "median", "95%"], all("reads"), readCells)}
 
 The target is ${STALL_MS_TARGET} ms for any server call, and for a block of the archiver's event loop.
 
-${pairedTable("Longest, ms", ["server call", "event loop"], all("phases"), phaseCells)}
-
-${table(["With history in PostgreSQL", "EchoMQ", dbos, "Ratio", "Target"], [orders])}`;
+${pairedTable("Longest, ms", ["server call", "event loop"], all("phases"), phaseCells)}`;
 }
 
 mkdirSync(FOLDER, { recursive: true });

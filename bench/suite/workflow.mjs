@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { Client } from "pg";
 import { startPostgres } from "../../tools/server/start-postgres.ts";
 import { startBenchServer } from "../bench-server.mjs";
-import { processorUs } from "../meter.mjs";
+import { backendsOf, startProcessMeter } from "../meter.mjs";
 import { roundTripTable } from "../network/round-trips.mjs";
 import { readPackage } from "../runner/peers.mjs";
 import { takeTurns } from "../runner/take-turns.mjs";
@@ -29,16 +29,10 @@ const FIGURES = { totalUs: "CPU per workflow, µs", serverUs: "Of that, in the s
 /** A rewrite of the log would fork in the turn of whichever system happens to run. */
 const VALKEY_FLAGS = ["--appendonly", "yes", "--appendfsync", "no", "--auto-aof-rewrite-percentage", "0"];
 
-/** Returns the CPU time of each of a server's processes. PostgreSQL has one for each connection. */
-async function timesOf(listPids) {
-  return new Map((await listPids()).map((pid) => [pid, processorUs(pid) ?? 0]));
-}
-
 async function measure({ remote, listPids }, load) {
-  const before = await timesOf(listPids);
+  const readServer = await startProcessMeter(listPids);
   const { clientUs } = await remote.call("costPerWorkflow", load);
-  const used = [...(await timesOf(listPids))].map(([pid, us]) => Math.max(0, us - (before.get(pid) ?? 0)));
-  const serverUs = used.reduce((sum, us) => sum + us, 0) / load.count;
+  const serverUs = (await readServer()) / load.count;
   return { totalUs: serverUs + clientUs, serverUs };
 }
 
@@ -60,10 +54,9 @@ try {
   const options = { postgresUrl: postgres.url, valkeyUrl: valkey.url, poolSize: 10 };
   const env = { PGHOST: admin.host, PGUSER: admin.user };
   const start = async (file) => started(await startRemote(`system/${file}.mjs`, options, { env }));
-  const backends = async () => (await admin.query("SELECT pid FROM pg_stat_activity")).rows.map(({ pid }) => pid);
   const systems = [
     { remote: await start("echomq-defined"), listPids: () => [valkey.pid] },
-    { remote: await start("dbos"), listPids: backends },
+    { remote: await start("dbos"), listPids: () => backendsOf(admin) },
     { remote: await start("bullmq"), listPids: () => [valkey.pid] },
   ];
   const rows = [];
@@ -85,7 +78,7 @@ ${table(["Workflow", "Measure", "EchoMQ", "DBOS", "BullMQ by hand"], rows, 2)}
 
 - CPU is that of the server and of one Node.js process, which starts and runs the workflows. Both servers write their
   logs without syncing.
-- EchoMQ uses Lua and a definition. The others have no undos or lanes.
+- EchoMQ uses Lua and a definition, without history. The others have no undos or lanes.
 - ${dbos} starts workflows without a queue, and keeps those that wait in memory.
 - The BullMQ job stores its results with \`updateData\`, and waits as a delayed job.`);
   console.log(`\n${await roundTripTable({ ...options, rounds: NETWORK_ROUNDS }, started)}`);

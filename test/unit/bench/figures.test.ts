@@ -1,11 +1,65 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
+import { tableOf } from "../../../bench/calls/tables.ts";
 import { pages } from "../../../bench/publish/figures.ts";
-import { lossesTo, summary, verdictOf } from "../../../bench/publish/summary.ts";
+import { lostCalls } from "../../../bench/publish/lost-calls.ts";
+import { formatOutputs, mergeOutputs, parseOutputs, rowsOf } from "../../../bench/publish/suite-text.ts";
+import { lossesTo, summary, verdictOf, workflowSummary } from "../../../bench/publish/summary.ts";
+
+/** What a run of the suite `calls` prints. A line has a row's name, size and time. BullMQ's time is 100. */
+function callsRun(run: string, ...lines: [name: string, size: number, us: number][]) {
+  const rounds = (clientUs: number) => [{ clientUs, serverUs: 0, commands: 1 }];
+  const measured = lines.map(([name, size, us]) => ({
+    row: { name, of: "jobs", isPerItem: false },
+    size,
+    sides: { echomq: rounds(us), bullmq: rounds(100) },
+  }));
+  return { run, caveats: [] as string[], text: tableOf(measured, 1) };
+}
 
 it("the README and the benchmark page show the saved results", () => {
   expect(pages()).toHaveLength(2);
   for (const { url, text } of pages()) expect(readFileSync(url, "utf8")).toBe(text);
+});
+
+it("the benchmark page stays short", () => {
+  expect(pages()[1]!.text.split("\n").length).toBeLessThanOrEqual(300);
+});
+
+it("the benchmark page has the calls that EchoMQ loses, each at its worse size and the worst first", () => {
+  const runs = [
+    callsRun("new", ["won", 1, 50], ["tied", 1, 130], ["lost", 1, 150], ["lost", 2, 200]),
+    callsRun("old", ["worst", 1, 300], ["worst", 2, 50]),
+  ];
+  const text = lostCalls(runs, ({ run }) => run);
+  expect(text).toContain(
+    "Of 4 calls that BullMQ also has, EchoMQ uses less CPU in 1, about the same in 1 and more in 2",
+  );
+  expect(text.match(/^\| `.*/gm)).toEqual([
+    "| `worst` | 1 jobs | call | 300 | 100 | 3.00 (3.00 to 3.00) | old |",
+    "| `lost` | 2 jobs | call | 200 | 100 | 2.00 (2.00 to 2.00) | new |",
+  ]);
+});
+
+it("saving some rows leaves the others under the run that they came from", () => {
+  const busy = { ...callsRun("busy", ["add", 1, 10], ["retry", 1, 20], ["retry", 2, 30]), caveats: ["It was busy."] };
+  const earlier = parseOutputs(formatOutputs([busy, callsRun("replaced", ["remove", 1, 40])]));
+  const saved = formatOutputs(mergeOutputs(callsRun("idle", ["retry", 1, 50], ["remove", 1, 60]), earlier));
+  const described = parseOutputs(saved).map(({ run, caveats, text }) => ({
+    run,
+    caveats,
+    rows: rowsOf(text).map(({ label, cells }) => `${label} ${cells["API"]}`),
+  }));
+  expect(described).toEqual([
+    { run: "idle", caveats: [], rows: ["`retry` 50.0", "`remove` 60.0"] },
+    { run: "busy", caveats: ["It was busy."], rows: ["`add` 10.0"] },
+  ]);
+});
+
+it("the README's row beside DBOS names its run, unless the README has named it already", () => {
+  const { run } = parseOutputs(readFileSync(new URL("../../../bench/results/orders.txt", import.meta.url), "utf8"))[0]!;
+  expect(workflowSummary(["another run"])).toContain(run);
+  expect(workflowSummary([run])).not.toContain(run);
 });
 
 it("the README's table comes from one release and one machine", () => {
