@@ -47,7 +47,7 @@ const SECTIONS: Record<string, Record<string, readonly Part[]>> = {
 };
 
 function excerptOf(name: string, parts: readonly Part[]): Output {
-  const suite = readSuite(name) as Output;
+  const suite = readSuite(name);
   const blocks = parts.map((part) => {
     const [start, isShown] = typeof part === "string" ? [part] : part;
     const block = suite.text.split("\n\n").find((each) => each.startsWith(start));

@@ -35,7 +35,9 @@ export function readOutputs(name) {
 
 /** For a suite that is only saved whole. */
 export function readSuite(name) {
-  return { name, ...readOutputs(name)[0] };
+  const [output] = readOutputs(name);
+  if (output === undefined) throw new Error(`results/${name}.txt names no run. Save the whole suite.`);
+  return { name, ...output };
 }
 
 /** Returns the number in a suite's tables that has the given first cell in its row, and the given heading. */

@@ -3,7 +3,6 @@
 import { shown } from "../report.ts";
 import { table } from "../steps/table.mjs";
 import { figureOf, hasRow, readRow, readSuite } from "./results.mjs";
-import type { Output } from "./suite-text.ts";
 
 /** A figure of EchoMQ, how many times better it is than each peer's, and the runs that they came from. */
 interface Measure {
@@ -125,7 +124,7 @@ export function summary(): { table: string; runs: string[] } {
 
 /** The README's row beside DBOS. It names its run unless that is among those that the README has `named`. */
 export function workflowSummary(named: readonly string[]): string {
-  const orders = readSuite("orders") as Output & { name: string };
+  const orders = readSuite("orders");
   const leadOf = (label: string) => verdictOf(figureOf(orders, label, "Lead"));
   const cpu = `${shown(figureOf(orders, "EchoMQ", "CPU, µs"))} µs`;
   const row = ["CPU per workflow, with its record in PostgreSQL", cpu, leadOf("EchoMQ")];
