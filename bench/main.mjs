@@ -49,8 +49,10 @@ function runSuite(name, args) {
     stdio: ["ignore", isSaved ? "pipe" : "inherit", "inherit"],
   });
   if (isSaved) process.stdout.write(stdout);
-  if (isSaved && (status === 0 || status === EXIT_MISSED_TARGET))
-    saveSuite(name, stdout, { machine, isPartial: has("--row") });
+  const isPartial = has("--row");
+  // A partial save leaves a row that has failed with its earlier result.
+  const hasResults = status === 0 || status === EXIT_MISSED_TARGET || isPartial;
+  if (isSaved && hasResults) saveSuite(name, stdout, { machine, isPartial });
   return status ?? 1;
 }
 

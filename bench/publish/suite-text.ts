@@ -62,5 +62,5 @@ export function filterRows(text: string, isKept: (row: ReturnType<typeof rowsOf>
 export function mergeOutputs(latest: Output, earlier: readonly Output[]): Output[] {
   const replaced = new Set(rowsOf(latest.text).map(({ label }) => label));
   const rest = earlier.map((each) => ({ ...each, text: filterRows(each.text, ({ label }) => !replaced.has(label)) }));
-  return [latest, ...rest.filter(({ text }) => rowsOf(text).length > 0)];
+  return [latest, ...rest].filter(({ text }) => rowsOf(text).length > 0);
 }

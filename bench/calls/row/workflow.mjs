@@ -24,7 +24,9 @@ async function stopped(scene, handler, state) {
 function shipping({ library }) {
   return async (_, { step }) => {
     await step.run("quote", () => 30);
-    await step.run("ship", () => Promise.reject(new library.UnrecoverableError("No such address")));
+    await step.run("ship", () => {
+      throw new library.UnrecoverableError("No such address");
+    });
   };
 }
 
@@ -98,7 +100,7 @@ export const WORKFLOW_ROWS = {
     isPerItem: true,
     async given(scene) {
       await awaitingApproval(scene);
-      writeFileSync(join(scene.folder, "approval.mjs"), `export default ${approval}`);
+      writeFileSync(join(scene.folder, "approval.mjs"), `export default ${approval.toString()}`);
     },
     echomq: ({ library, queue }) => library.checkReplay(queue, approval),
     cli: () => ["check-replay", QUEUE, "approval.mjs"],

@@ -24,7 +24,8 @@ const SCENE = { ids: ["{id}"], root: { id: "{id}" }, size: 1 };
 
 /** The arguments with which each row makes its first call through an interface. */
 function callsOf(side: string): string[][] {
-  return ROWS.flatMap((row) => (side in row && row[side] ? [row[side](SCENE, 0)] : []));
+  const makers = ROWS.map((row) => Reflect.get(row, side) as ((scene: object, at: number) => string[]) | undefined);
+  return makers.flatMap((make) => (make === undefined ? [] : [make(SCENE, 0)]));
 }
 
 function methodsOf(prototype: object): string[] {
