@@ -18,9 +18,10 @@ import {
   untaggedIndexKey,
   watchKey,
 } from "../../transition/store/keys.ts";
-import { bytesReply, listOf, numberReply, optionalBytes, pairsOf } from "../command/command-reply.ts";
+import { bytesReply, listOf, optionalBytes, pairsOf } from "../command/command-reply.ts";
 import { readEach } from "../command/job-place.ts";
 import { keyPages } from "../command/key-pages.ts";
+import { missingAmong } from "../command/missing-jobs.ts";
 import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import { askName, messageKeyName } from "../deduplication/dedup-name.ts";
 
@@ -39,21 +40,6 @@ const SPARED_NAMES = [ALIAS_PREFIX, "%rq:"];
 
 /** Ends the part of a receipt's name that stands for the job. */
 const SEPARATOR = "%00";
-
-/** Returns those of the IDs that no job has. It reads single jobs only in a page that has both kinds. */
-export async function missingAmong({ engine, queue }: QueuePlace, ids: readonly string[]): Promise<string[]> {
-  const keys = new QueueKeys(queue);
-  const count = async (some: readonly string[]) =>
-    numberReply(await engine.command(["EXISTS", ...some.map((id) => keys.row(id))]));
-  const missing: string[] = [];
-  for (const page of pagesOf(ids)) {
-    const existing = await count(page);
-    if (existing === page.length) continue;
-    const each = existing === 0 ? [] : await readEach(page, (id) => count([id]));
-    missing.push(...page.filter((_, at) => !each[at]));
-  }
-  return missing;
-}
 
 /** For jobs that are gone. A removal deletes these keys with its job, but a completion or retention does not. */
 export async function eraseOutcomes({ engine, queue }: QueuePlace, jobs: readonly TracedJob[]): Promise<void> {

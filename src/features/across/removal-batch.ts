@@ -6,6 +6,7 @@
  */
 
 import { type JobPlace, readEach } from "../command/job-place.ts";
+import { missingAmong } from "../command/missing-jobs.ts";
 import { CLEANED_STATES } from "../command/operator-commands.ts";
 import type { QueuePlace } from "../command/queue-keys.ts";
 import { FAIL_PARENTS, sendClean, sendRemove } from "../flow/actions/job-actions.ts";
@@ -13,15 +14,7 @@ import { rowState } from "../flow/read/flow-parents.ts";
 import { flushSignals } from "../flow/relay/flow-delivery.ts";
 import { RowErasure } from "../history/history-erasure.ts";
 import type { Erasure } from "./erasure-report.ts";
-import {
-  eraseNames,
-  eraseOutcomes,
-  eraseTags,
-  eventEraser,
-  missingAmong,
-  pagesOf,
-  type TracedJob,
-} from "./job-traces.ts";
+import { eraseNames, eraseOutcomes, eraseTags, eventEraser, pagesOf, type TracedJob } from "./job-traces.ts";
 
 /** A job to erase. */
 export interface Member extends TracedJob {

@@ -5,7 +5,8 @@
  * first and the rows afterwards, and misses none that moves meanwhile.
  */
 
-import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
+import { missingAmong } from "../command/missing-jobs.ts";
+import type { QueuePlace } from "../command/queue-keys.ts";
 import { isJobId } from "../deduplication/dedup-name.ts";
 import { type History, historyOf, noDatabase } from "./history.ts";
 import { hasHistory, openRows, type QueueRows } from "./history-link.ts";
@@ -81,17 +82,13 @@ export class HistoryReader {
   /** Returns the number of each job's last ending, if it has one, and whether the job is in memory. */
   async locate(ids: readonly string[]): Promise<Map<string, { readonly last: number; readonly isInMemory: boolean }>> {
     if (ids.length === 0) return new Map();
-    const { engine, queue } = this.#place;
-    const keys = new QueueKeys(queue);
-    const [exists, waiting] = await Promise.all([
-      Promise.all(ids.map((id) => engine.command(["EXISTS", keys.row(id)]))),
-      Promise.all(ids.map((id) => this.snapshots.newestSequence(id))),
-    ]);
+    const missing = new Set(await missingAmong(this.#place, ids));
+    const waiting = await this.snapshots.newestSequences(ids);
     const saved = await (await this.rows())?.lastEndings(ids, Number.MAX_SAFE_INTEGER);
     return new Map(
-      ids.flatMap((id, at) => {
-        const last = waiting[at] ?? saved?.get(id)?.sequence;
-        return last === undefined ? [] : [[id, { last, isInMemory: exists[at] === 1 }]];
+      ids.flatMap((id) => {
+        const last = waiting.get(id) ?? saved?.get(id)?.sequence;
+        return last === undefined ? [] : [[id, { last, isInMemory: !missing.has(id) }]];
       }),
     );
   }

@@ -64,6 +64,9 @@ const BACKLOG_SHARE_DEFAULT = 0.25;
 
 const SEQUENCE_DIGITS = 16;
 
+/** Listing this many waiting snapshots costs less than looking up those of one job. */
+const ENTRIES_PER_LOOKUP = 3;
+
 /** The commands of one queue. It keeps no state, so it can be created for each call. */
 export class SnapshotCommands {
   readonly #engine: Engine;
@@ -199,10 +202,13 @@ export class SnapshotCommands {
     return { ...page, isLive: exists === 1 };
   }
 
-  /** Returns the number of a job's newest snapshot, without reading that. */
-  async newestSequence(id: string): Promise<number | undefined> {
-    const [entry] = await this.#entriesOf({ id }, 1, Number.MAX_SAFE_INTEGER);
-    return entry === undefined ? undefined : parseEntry(entry).sequence;
+  /** Returns the number of the newest snapshot of each job that has one, and maybe of other jobs. */
+  async newestSequences(ids: readonly string[]): Promise<Map<string, number>> {
+    const most = ids.length * ENTRIES_PER_LOOKUP;
+    const lookUp = (id: string) => this.#entriesOf({ id }, 1, Number.MAX_SAFE_INTEGER);
+    const oldest = await this.listWaiting(["-inf", "+inf", "BYSCORE"], most);
+    const entries = oldest.length < most ? oldest : (await Promise.all(ids.map(lookUp))).flat();
+    return new Map(entries.map(parseEntry).map(({ id, sequence }) => [id, sequence]));
   }
 
   /**

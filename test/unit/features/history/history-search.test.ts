@@ -1,6 +1,6 @@
 /** A search lists each job once, wherever it is and however it moves. */
 
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { withMember } from "../../../../src/core/engine/engine-view.ts";
 import { Queue } from "../../../../src/index.ts";
 import { PLACES, readsFixture } from "./reads-fixture.ts";
@@ -113,6 +113,35 @@ it.each(ENDS)("misses no snapshot that is archived while a search from the %s jo
   await using queue = new Queue(shop, { connection: withMember(world.connection, "command", command) });
   expect((await queue.searchJobs({ tag: "t" }, { from, source: "history" })).jobs).toMatchObject([{ id }]);
   expect(moves).toBeGreaterThan(0);
+});
+
+it("reads a page of past jobs with as many commands as one past job", async () => {
+  const { world, shop, run, archive } = readsFixture();
+  await run("run", { tags: ["one"] });
+  for (let n = 0; n < 10; n++) await run("run", { tags: ["ten"] });
+  await archive();
+  await run("run");
+  const command = vi.fn(world.connection.command.bind(world.connection));
+  await using queue = new Queue(shop, { connection: withMember(world.connection, "command", command) });
+  const commandsFor = async (tag: string, count: number) => {
+    command.mockClear();
+    expect((await queue.searchJobs({ tag }, { source: "history" })).jobs).toHaveLength(count);
+    return command.mock.calls.length;
+  };
+  expect(await commandsFor("ten", 10)).toBe(await commandsFor("one", 1));
+});
+
+it.each([0, 10])("lists a job at its last ending, whose snapshot waits behind %i others", async (others) => {
+  const { world, queue, carrier, run, archive, search } = readsFixture();
+  const [retried, later] = [await run("bad", { tags: ["t"] }), await run("run", { tags: ["t"] })];
+  await archive();
+  for (let n = 0; n < others; n++) await run("run");
+  for (const isDown of [true, false]) {
+    carrier.isDown = isDown;
+    await queue.retry(retried);
+    await world.drain();
+  }
+  expect(await search({ tag: "t" })).toMatchObject([{ id: later }, { id: retried, state: "completed" }]);
 });
 
 it("finds a retained job that history does not have", async () => {
