@@ -7,6 +7,7 @@
 import { afterAll, beforeAll } from "vitest";
 import { findRedis } from "../../../tools/server/find-server.ts";
 import { type ClusterOptions, startCluster, type TestCluster } from "./start-cluster.ts";
+import { type SentinelSet, startSentinel } from "./start-sentinel.ts";
 import { type ServerOptions, startServer, type TestServer } from "./start-server.ts";
 
 /**
@@ -23,6 +24,11 @@ export function useServer(options: ServerOptions = {}): () => TestServer {
 /** The same for a cluster. */
 export function useCluster(options: ClusterOptions = {}): () => TestCluster {
   return useStarted(() => startCluster(options));
+}
+
+/** The same for a primary with its replica and sentinels, which do not take a busy machine for a failure. */
+export function useSentinel(): () => SentinelSet {
+  return useStarted(() => startSentinel({ downAfterMs: 60_000 }));
 }
 
 function useStarted<Started extends { stop(): Promise<void> }>(start: () => Promise<Started>): () => Started {

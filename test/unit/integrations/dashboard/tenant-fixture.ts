@@ -28,7 +28,7 @@ export const MAIL = defineQueue("mail", {
 });
 
 /** `declined` are the tenants whose undo fails. */
-export function openShop(world: TestWorld, declined: readonly string[] = []) {
+export function openShop(world: Pick<TestWorld, "worker" | "queue" | "advance">, declined: readonly string[] = []) {
   const ledger: string[] = [];
   const orderHandlers = ORDERS.handlers({
     async order({ data: own }, { step }) {
