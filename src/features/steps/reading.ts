@@ -4,6 +4,7 @@ export { isBlocked, readBlock } from "./blocking/block-state.ts";
 export { failingOf, isBlocking } from "./blocking/exhausted-steps.ts";
 export { currentStep } from "./execution/current-step.ts";
 export { cancelMarksOf } from "./journal/cancel-marks.ts";
+export { byClaim } from "./journal/inbox.ts";
 export { hasLostSteps, readIntactJournal } from "./journal/intact-journal.ts";
 export {
   byStart,
@@ -15,7 +16,6 @@ export {
   isOver,
   isUnreadableJournal,
   mayNeedUndo,
-  needsUndo,
   OVER,
   owesUndo,
   parseEntry,
@@ -38,6 +38,7 @@ export {
   type StepState,
 } from "./journal/step-entry.ts";
 export type { WorkTimes } from "./journal/step-times.ts";
+export { type CancelForecast, forecastCancel, type UndoFate } from "./operator/cancel-forecast.ts";
 export {
   type CurrentStep,
   childrenIn,
@@ -47,6 +48,7 @@ export {
   readCalledJobs,
   readCurrentSteps,
 } from "./operator/current-steps.ts";
+export { type Decision, decidedWaits } from "./operator/decided-waits.ts";
 export { listSteps, readSteps, type StepInfo } from "./operator/read-steps.ts";
 export { type LiveStep, readActivity, withRunning } from "./operator/running-steps.ts";
 export { isSuspended, withoutWorkflows } from "./operator/suspended-jobs.ts";

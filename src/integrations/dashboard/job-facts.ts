@@ -4,7 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { JobPlace } from "../../features/command/job-place.ts";
 import { FROM_HISTORY_FIELD, readMarks } from "../../features/job/job-marks.ts";
 import { mayComplete } from "../../features/recovery/complete-by-hand.ts";
-import { byStart, FIELD, needsUndo, owesUndo, StepCommands, type StepJournal } from "../../features/steps/reading.ts";
+import { byStart, type CancelForecast, FIELD, StepCommands, type StepJournal } from "../../features/steps/reading.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { type Describe, digest, type Facts } from "./facts.ts";
 import { namePattern } from "./short-names.ts";
@@ -35,7 +35,9 @@ const CHANGES: Readonly<Record<string, string>> = {
   objections: "The retry has other risks than those that were shown.",
   undos: OTHER_UNDOS,
   undo: OTHER_UNDOS,
-  wait: "The job has received a message of this name since this was shown, or its wait has changed.",
+  doubts: "A commit step has started or ended since this was shown. Check what may have happened.",
+  wait: "The job has received a message for this wait since this was shown, or its wait has changed.",
+  timer: "The step has gone on since this was shown, and now has another sleep or backoff.",
   step: "The step has been completed or has changed since this was shown.",
 };
 
@@ -63,35 +65,43 @@ export async function readJobFacts(engine: Engine, job: JobPlace) {
   };
 }
 
-/** `wait:NAME` for each name of a message, and `step:NAME` for each step that can be completed by hand. */
+/**
+ * `wait:NAME` for each name of a message, `timer:NAME` for each sleep and backoff, and `step:NAME` for each step that can
+ * be completed by hand.
+ */
 export function stepFacts(journal: StepJournal): Facts {
   const parts = new Map<string, unknown[]>();
   const note = (name: string, ...values: unknown[]) => parts.getOrInsert(name, []).push(values);
+  /** By a message's name: all the names that its waits accept. An unread approval also outdates a rejection. */
+  const outdated = new Map<string, Set<string>>();
   for (const [name, entry] of [...journal.entries].sort(([, a], [, b]) => byStart(a, b))) {
-    if (entry.state === "waiting" && entry.kind === "wait")
-      for (const awaited of entry.for ?? []) note(`wait:${awaited}`, name, entry.startedAt);
-    if (mayComplete(journal, entry)) note(`step:${name}`, entry.state, entry.byOperator && entry.finishedAt);
+    const { state, kind, startedAt, dueAt, failed } = entry;
+    const names = (state === "waiting" && entry.for) || [];
+    for (const awaited of names) {
+      note(`wait:${awaited}`, name, startedAt);
+      outdated.set(awaited, new Set([...(outdated.get(awaited) ?? []), ...names]));
+    }
+    if (state === "waiting" && kind !== "wait" && dueAt !== undefined) note(`timer:${name}`, startedAt, failed);
+    if (mayComplete(journal, entry)) note(`step:${name}`, state, entry.byOperator && entry.finishedAt);
   }
-  for (const { name, number } of journal.messages) note(`wait:${name}`, number);
+  for (const { name, number } of journal.messages)
+    for (const each of outdated.get(name) ?? [name]) note(`wait:${each}`, number);
   return Object.fromEntries([...parts].map(([name, values]) => [name, digest(values)]));
 }
 
 /**
- * The steps whose undo or hook a cancellation would run, latest first, and their facts: `undo:NAME` for each, and
- * `undos` for their kinds. A loop adds undos faster than an operator can confirm, so one more of a listed kind changes
- * neither.
+ * `undo:NAME` for each undo or hook that may run, `undos` for their kinds, and `doubts` for the commits beside them. A
+ * loop adds undos faster than an operator can confirm, so one more of a listed kind changes none of these.
  */
-export function owedUndos(journal: StepJournal): { names: string[]; seen: Facts } {
-  const names = [...journal.entries]
-    .filter(([name, entry]) => needsUndo(entry) && owesUndo(journal, name))
-    .sort(([, a], [, b]) => byStart(b, a))
-    .map(([name]) => name);
-  if (names.length === 0) return { names, seen: {} };
-  const oldest = names.slice(-UNDOS_MAX);
-  const kinds = [...new Set(oldest.map(namePattern))].sort();
+export function cancelFacts({ undos, inDoubt }: CancelForecast): Facts {
+  const oldest = undos.filter(({ fate }) => fate !== "kept").slice(-UNDOS_MAX);
+  if (oldest.length === 0) return {};
+  const kindsOf = (steps: readonly { name: string }[]) =>
+    digest([...new Set(steps.map(({ name }) => namePattern(name)))].sort());
   return {
-    names,
-    seen: { undos: digest(kinds), ...Object.fromEntries(oldest.map((name) => [`undo:${name}`, "owed"])) },
+    undos: kindsOf(oldest),
+    ...Object.fromEntries(oldest.map(({ name, fate }) => [`undo:${name}`, fate])),
+    ...(inDoubt.length > 0 && { doubts: kindsOf(inDoubt) }),
   };
 }
 

@@ -29,6 +29,7 @@ const MARKS = [
   FIELD.buffered,
   FIELD.running,
   FIELD.dying,
+  FIELD.cancelAt,
   FIELD.busyAtCalls,
   ...OPERATOR_MARKS,
 ];

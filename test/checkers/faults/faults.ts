@@ -14,6 +14,7 @@ const RETRY_CHANGES = "features/steps/repair/retry-changes.ts";
 const RETRY_UPDATES = "features/steps/repair/retry-updates.ts";
 const RETRY_LOSSES = "features/recovery/retry/retry-losses.ts";
 const JOB_ENDING = "features/steps/clean-up/job-ending.ts";
+const CANCEL_FORECAST = "features/steps/operator/cancel-forecast.ts";
 const SEND = "features/steps/messages/send-message.ts";
 
 export const FAULTS = {
@@ -277,6 +278,21 @@ export const FAULTS = {
   ],
   "a job completes before its unawaited step": [
     ["features/steps/replay/left-over-steps.ts", "if (this.#open.size === 0 ||", "if (true ||"],
+  ],
+  // The dashboard's dialogs.
+  "Cancel promises to undo a kept step": [[CANCEL_FORECAST, "new Set(keptSteps(journal))", "new Set()"]],
+  "Cancel overlooks a shielded commit": [[CANCEL_FORECAST, "shielded === true || kind ===", "kind ==="]],
+  "Cancel overlooks a lost reply": [[CANCEL_FORECAST, "isUnprotectedCommit(entry) ||", ""]],
+  "a clean-up undoes kept steps unannounced": [
+    ["features/steps/execution/undos.ts", "new Set(keptSteps(journal))", "new Set()"],
+  ],
+  "a rerun promises to repeat children": [
+    ["features/recovery/retry/step-forecast.ts", 'kind === "children" ? "children" : "repeated"', '"repeated"'],
+  ],
+  "a message follows an answer to its race": [["features/steps/operator/decided-waits.ts", "racing.push(name)", ""]],
+  "a message follows a timeout": [["features/steps/operator/decided-waits.ts", "dueAt <= now", "false"]],
+  "End sleep ends every timer": [
+    ["features/recovery/end-timer.ts", "[...moved, entryChange(", '[["due", String(now)], entryChange('],
   ],
   // Erasing a tenant.
   "an erasure leaves the children": [["features/across/erasure-pass.ts", "await this.#visit(children.flat());", ""]],

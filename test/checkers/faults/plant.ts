@@ -27,8 +27,11 @@ export function sourcesWith(fault: Fault): Map<string, string> {
   return sources;
 }
 
+/** `importSource` takes a path in `src/`. */
+type PlantedBuild = Build & { readonly importSource: <Module>(path: string) => Promise<Module> };
+
 /** The fault is not in what `load` returns, and does not reach a server, a sandbox or the CLI. */
-export async function plantedBuild(fault: Fault): Promise<Build> {
+export async function plantedBuild(fault: Fault): Promise<PlantedBuild> {
   const query = `?fault=${Object.keys(FAULTS).indexOf(fault)}`;
   const urlOf = (path: string) => DIST + path.replace(/\.ts$/, ".js") + query;
   const changed = new Map([...sourcesWith(fault)].map(([path, source]) => [urlOf(path), source]));
@@ -49,6 +52,7 @@ export async function plantedBuild(fault: Fault): Promise<Build> {
   const load = <Module>(path: string) => import(urlOf(path)) as Promise<Module>;
   return {
     ...currentBuild(),
+    importSource: load,
     api: await load<Build["api"]>("index.ts"),
     codec: await load<Build["codec"]>("integrations/codec/index.ts"),
     http: await load<Build["http"]>("integrations/http/index.ts"),

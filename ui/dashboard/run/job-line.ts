@@ -26,7 +26,8 @@ export interface Readings {
 const GAP_MS_MIN = 2000;
 
 const UNDO = "{undo}";
-const LABELS: Partial<Record<Step["kind"], string>> = { children: "Wait for children", restart: "Restart" };
+/** Dialogs, explanations and `getSteps` name a wait for children without this prefix. */
+const CHILDREN = "{children}";
 const JOB_STATUSES: Record<string, Status> = { dead: "failed", completed: "done", active: "running" };
 
 function statusOf(step: Step, undo: Step | undefined, run: Run): Status {
@@ -74,7 +75,8 @@ function stepLines(job: Job, readings: Readings, prefix: string): Line[] {
     return {
       key,
       type: "step",
-      label: kind === "undo" ? name.replace(UNDO, "Undo ") : (LABELS[kind] ?? name),
+      label:
+        kind === "undo" ? name.replace(UNDO, "Undo ") : kind === "restart" ? "Restart" : name.replace(CHILDREN, ""),
       status: statusOf(step, undo, run),
       segments: undo ? [...own, ...timed(undo)] : own,
       from: addedAt + step.from,

@@ -56,9 +56,10 @@ export function Toolbar({ lines, selected, canFold, isZoomed, onZoom, params, se
     [lines],
   );
   // The pane of a pending wait has a button of its own.
-  const canSend =
-    !isFinished(run) && !run.isEnding && !(selected.step?.kind === "wait" && selected.status === "waiting");
-  const awaited = run.steps.filter(({ state }) => state === "waiting").flatMap((step) => step.for ?? []);
+  const isGoingOn = !isFinished(run) && !run.isEnding && run.seen.phase !== "cancelling";
+  const canSend = isGoingOn && !(selected.step?.kind === "wait" && selected.status === "waiting");
+  const open = run.steps.filter(({ state, decided }) => state === "waiting" && decided === undefined);
+  const awaited = [...new Set(open.flatMap((step) => step.for ?? []))];
   return (
     <div class="card-head row spread">
       <Headline root={root} />
@@ -96,13 +97,7 @@ export function Toolbar({ lines, selected, canFold, isZoomed, onZoom, params, se
         >
           {isZoomed ? "Reset zoom" : <ZoomIn />}
         </button>
-        {canSend && (
-          <Action
-            opens={<SendForm queue={queue} id={id} seen={run.seen} jobName={run.name} names={[...new Set(awaited)]} />}
-          >
-            Send message
-          </Action>
-        )}
+        {canSend && <Action opens={<SendForm queue={queue} id={id} run={run} names={awaited} />}>Send message</Action>}
       </div>
     </div>
   );

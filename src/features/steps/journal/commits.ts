@@ -2,6 +2,7 @@
 
 import { internalName, type StepJournal } from "./journal.ts";
 import type { StepEntry } from "./step-entry.ts";
+import { wasRejected } from "./step-errors.ts";
 
 /** A commit step that has done its work. `rolledBackAt` is the `order` of its job's latest rollback, or 0. */
 interface Commit {
@@ -24,4 +25,16 @@ export function asCommitted(
   const { order = Infinity } = stored;
   const isCovered = (name === commit.name || order <= commit.after) && order > commit.rolledBackAt;
   return isCovered ? { ...stored, undo: undefined, committed: true } : undefined;
+}
+
+/** The `order` of the job's latest rollback, or 0. */
+export function lastRollbackOf({ entries }: StepJournal): number {
+  return entries
+    .values()
+    .reduce((last, { kind, order = 0 }) => (kind === "rollback" ? Math.max(last, order) : last), 0);
+}
+
+/** Whether it is a commit step that may have had its effect without returning, and has no undo for that case. */
+export function isUnprotectedCommit(entry: StepEntry): boolean {
+  return entry.inDoubt === true && entry.undo !== true && !wasRejected(entry);
 }

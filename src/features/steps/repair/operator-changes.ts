@@ -18,9 +18,12 @@ export function applyOperatorChanges(journal: StepJournal): Change[][] {
   const tries = isBlocked(journal) ? countTry(journal) : [];
   if (fields.has(FIELD.retry)) return [...tries, ...applyRetry(journal)];
   if (isBlocked(journal)) return fields.has(FIELD.from) ? [...tries, ...applyOverride(journal)] : tries;
-  // A wait keeps its timeout, because ending it would decide the workflow.
-  const isTimed = ({ kind }: StepEntry) => kind === "sleep" || kind === "run" || kind === "undo";
   return [...moveWaits(journal, FIELD.due, isTimed), ...moveWaits(journal, FIELD.backoffEnd, awaitsRetry)];
+}
+
+/** Whether an operator can move a step's due time. A wait keeps its timeout, whose end would decide the workflow. */
+export function isTimed({ kind }: StepEntry): boolean {
+  return kind === "sleep" || kind === "run" || kind === "undo";
 }
 
 /** The server times of an operator's latest retries, oldest first, for display. */

@@ -4,11 +4,11 @@ import { readEach, readFields } from "../../../features/command/job-place.ts";
 import { listObjections } from "../../../features/history/history-restore.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
-import { internalName } from "../../../features/steps/reading.ts";
+import { forecastCancel, internalName } from "../../../features/steps/reading.ts";
 import { isValidId } from "../../../protocol/id.ts";
 import type { Facts } from "../facts.ts";
 import { whileUnchanged } from "../job-condition.ts";
-import { describeJob, owedUndos, payloadFacts, readJobFacts, stepFacts } from "../job-facts.ts";
+import { cancelFacts, describeJob, payloadFacts, readJobFacts, stepFacts } from "../job-facts.ts";
 import { readAnywhere } from "../past-jobs.ts";
 import { selectionFacts } from "../selection-facts.ts";
 import { assertUnredacted, type Basis, type Services } from "./endpoint.ts";
@@ -52,7 +52,9 @@ async function readNamed(
   }
   const read = names.every((name) => name in facts) ? "gone" : await outlines.read(job);
   if (read === "gone") return facts;
-  return { ...facts, ...stepFacts(read.journal), ...(read.state !== "dead" && owedUndos(read.journal).seen) };
+  const { journal, state } = read;
+  const isCancel = names.includes("undos") && state !== "dead";
+  return { ...facts, ...(isCancel ? cancelFacts(forecastCancel(journal, state)) : stepFacts(journal)) };
 }
 
 /**
@@ -80,7 +82,7 @@ const RETRIES: readonly string[] = ["retry", "rerun", "retryCleanUp"];
 const BY_CHANGE: Readonly<Record<string, string[]>> = {
   promote: ["runs"],
   tryBlocked: ["runs"],
-  cancel: ["hasSteps", "undos"],
+  cancel: ["hasSteps", "undos", "doubts"],
   remove: ["hasSteps", "active"],
 };
 
@@ -96,8 +98,8 @@ export const ON_JOB = {
   ),
   edit: ofJob(() => ["hasSteps", "payload"]),
   send: ofJob<{ id: string; name: string }>(({ name }) => [`wait:${name}`]),
-  // It ends all of the job's sleeps, so none may have begun since.
-  endSleep: ofJob(() => ["runs"]),
+  // The action compares its step in the journal that it changes.
+  endSleep: ofJob(() => []),
   completeStep: ofJob<Step>(({ step }) => [`step:${step}`]),
   completeUndo: ofJob<Step>(({ step }) => [`step:${internalName("undo", step)}`]),
   retry: alsoFromHistory(ofJob<{ queue: string; id: string }>(() => [])),

@@ -206,7 +206,7 @@ export const SCENES: Record<keyof typeof ACTIONS, Record<string, Scene>> = {
       button: "End sleep",
       read: () => shop.ledger,
       applied: ["remind"],
-      stale: ["has run since"],
+      stale: ["no longer waiting"],
     }),
   },
   completeStep: {

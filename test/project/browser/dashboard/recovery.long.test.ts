@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { withReason } from "../../../support/skip-reason.ts";
 import { asUndoneEarlier } from "../../../unit/features/steps/undone-earlier.ts";
 import { whyNoChromium } from "../find-chromium.ts";
-import { controls, expectAccessible, serve, stagesOf, useBrowser } from "./site.ts";
+import { controls, expectAccessible, runControls, serve, stagesOf, useBrowser } from "./site.ts";
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -220,6 +220,56 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await press("Complete undo");
     await submit("Complete undo");
     await stage("undone", "Undone by", "Cleaned up");
+  });
+
+  it("says what a cancellation and a rerun do beside a commit and children, and shows an unread answer", async () => {
+    const lostReply = () => Promise.reject(new Error("socket hang up"));
+    const order: Handler = async ({ name }, { step, children }) => {
+      if (name === "page") return;
+      await step.run("quote", () => {});
+      await step.run("charge", () => {}, { undo() {} });
+      await children.run({ invoice: { queueName: "orders", name: "page" } });
+      await Promise.all([
+        step.shield((step) => step.run("pay-out", lostReply, { commit: true, attempts: 3, backoff: "1h" })),
+        step.wait("review", { for: ["approve", "reject"] }),
+        step.sleep("trial", "30d"),
+      ]);
+    };
+    const { queue, dashboard } = openShop(order, { logger: SILENT });
+    const page = await newPage();
+    const [{ press, submit }, { row }, stage] = [controls(page), runControls(page), stagesOf(page)];
+    const listed = () => page.getByRole("dialog").locator(".names code").allTextContents();
+    const { id } = await queue.add("order", "ada");
+    const payOut = (attempts: number): unknown => expect.objectContaining({ name: "pay-out", attempts });
+    await expect.poll(() => queue.getSteps(id), { timeout: 30_000 }).toContainEqual(payOut(1));
+    await page.goto(`${await serve(dashboard.node)}/#/job?queue=orders&id=${id}`);
+
+    await row("pay-out").click();
+    await press("End backoff");
+    await stage("end-backoff", "End backoff of pay-out?");
+    await submit("End backoff");
+    await expect.poll(() => queue.getSteps(id), { timeout: 30_000 }).toContainEqual(payOut(2));
+    expect(await queue.getSteps(id)).toContainEqual(expect.objectContaining({ name: "trial", state: "waiting" }));
+
+    await queue.pause();
+    await row("review").click();
+    await press("Send message");
+    await submit("Send", { name: "approve" });
+    await stage("answered", "Answered", "Unread answer");
+    expect(await page.getByRole("button", { name: "Send message" }).count()).toBe(0);
+
+    await press("Cancel job");
+    await stage("cancel-commit", "may already have gone through", "These steps may not be undone");
+    expect(await listed()).toEqual(["pay-out", "pay-out", "charge", "approve"]);
+    await press("Close");
+
+    await queue.cancel(id, "stuck", { force: true });
+    await page.reload();
+    await row("invoice").waitFor();
+    await row("charge").click();
+    await press("Retry from here");
+    await stage("rerun-children", "These steps will wait for their children again");
+    expect(await listed()).toEqual(["charge", "pay-out", "review", "trial", "invoice", "quote"]);
   });
 
   it("shows why a parent waits for its children", async () => {

@@ -59,7 +59,7 @@ export function actionFixture(handler?: Handler, options: Partial<DashboardOptio
     const act = connection.act.bind(connection);
     let left = times;
     const late: Engine["act"] = async (command, keys, args) => {
-      if ((args[0] === "if" || command === "EDIT") && left-- > 0) await meanwhile();
+      if ((args[0] === "if" || command === "EDIT" || command === "SAMEND") && left-- > 0) await meanwhile();
       return await act(command, keys, args);
     };
     Object.assign(connection, { act: late });

@@ -181,8 +181,12 @@ describe("a worker that gets in between the comparison and the write", () => {
     });
     const job = await started();
     const seen = await see(job.id);
-    beforeWrite(() => world.clock.advance("1h"));
-    expect(await post("endSleep", { id: job.id, step: "short", ...intent(seen) })).toEqual(refused("has run"));
+    const overtaken = Promise.withResolvers<void>();
+    beforeWrite(() => world.clock.advance("1h").then(overtaken.resolve));
+    const reply = post("endSleep", { id: job.id, step: "short", ...intent(seen) });
+    await overtaken.promise;
+    await world.clock.advance("1s");
+    expect(await reply).toEqual(refused("no longer waiting"));
     await world.drain();
     expect(await states(job)).toEqual(["short completed", "long waiting"]);
   });

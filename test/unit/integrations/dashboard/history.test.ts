@@ -168,7 +168,7 @@ describe("a retry from history", () => {
     const { run, retryOf, get, post, world, ledger, carrier } = setup();
     const id = await run("order");
     carrier.isDown = false;
-    expect(await get("redoneSteps", { id, step: "charge" })).toMatchObject({ names: ["charge", "ship"] });
+    expect(await get("redoneSteps", { id, step: "charge" })).toMatchObject({ repeated: { names: ["charge", "ship"] } });
     const { intent } = await retryOf(id);
     expect(await post("retryFromStep", { id, step: "charge", state: "dead", intent })).toEqual({});
     await world.drain();

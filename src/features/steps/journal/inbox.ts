@@ -1,6 +1,12 @@
 /** The messages that a run has read and no wait has taken. They are kept by name, so a wait looks at no others. */
 
-import type { Message } from "../journal/journal.ts";
+import type { Message } from "./journal.ts";
+import type { StepEntry } from "./step-entry.ts";
+
+/** Of two waits for one message, the later call gets it: the older wait may belong to a finished `Promise.race`. */
+export function byClaim(a: StepEntry, b: StepEntry): number {
+  return b.after - a.after || a.index - b.index;
+}
 
 /** The messages of one run. */
 export class Inbox {
