@@ -38,7 +38,7 @@ export {
   type StepState,
 } from "./journal/step-entry.ts";
 export type { WorkTimes } from "./journal/step-times.ts";
-export { type CancelForecast, forecastCancel, type UndoFate } from "./operator/cancel-forecast.ts";
+export { type CancelForecast, forecastCancel, isCommitInDoubt, type UndoFate } from "./operator/cancel-forecast.ts";
 export {
   type CurrentStep,
   childrenIn,

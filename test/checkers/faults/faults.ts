@@ -282,7 +282,7 @@ export const FAULTS = {
   // The dashboard's dialogs.
   "Cancel promises to undo a kept step": [[CANCEL_FORECAST, "new Set(keptSteps(journal))", "new Set()"]],
   "Cancel overlooks a shielded commit": [[CANCEL_FORECAST, "shielded === true || kind ===", "kind ==="]],
-  "Cancel overlooks a lost reply": [[CANCEL_FORECAST, "isUnprotectedCommit(entry) ||", ""]],
+  "Cancel overlooks a lost reply": [[CANCEL_FORECAST, "return isUnprotectedCommit(entry);", "return false;"]],
   "a clean-up undoes kept steps unannounced": [
     ["features/steps/execution/undos.ts", "new Set(keptSteps(journal))", "new Set()"],
   ],

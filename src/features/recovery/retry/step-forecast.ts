@@ -9,8 +9,10 @@ import {
   byStart,
   FIELD,
   isBlocked,
+  isCommitInDoubt,
   isStale,
   owesUndo,
+  publicName,
   readEntries,
   StepCommands,
   type StepEntry,
@@ -24,6 +26,13 @@ import {
  * - `kept`: the handler gets its stored outcome.
  */
 export type RetryFate = "repeated" | "resumed" | "children" | "kept";
+
+interface StepForecast {
+  readonly name: string;
+  readonly fate: RetryFate;
+  /** It is a commit step that may have had its effect without returning, and nothing has reversed that. */
+  readonly isInDoubt: boolean;
+}
 
 /** Gives `journal` the marks that the server would for this retry. */
 export function markRetry({ fields }: StepJournal, { state, stopReason }: JobMarks, fromStep?: string): void {
@@ -42,7 +51,7 @@ export async function forecastRetry(
   engine: Engine,
   job: JobPlace,
   fromStep?: string,
-): Promise<{ readonly name: string; readonly fate: RetryFate }[] | undefined> {
+): Promise<StepForecast[] | undefined> {
   const [marks, read] = await Promise.all([readMarks(engine, job), readEntries(new StepCommands(engine, job))]);
   if (read === "gone") return undefined;
   const { journal, state } = read;
@@ -50,11 +59,18 @@ export async function forecastRetry(
   if (fromStep !== undefined && !journal.entries.has(fromStep))
     throw invalidStep(fromStep, `is not a step of job ${job.id}. List them with getSteps.`);
   const before = [...journal.entries].filter(([, { kind, hook }]) => kind !== "undo" && hook !== true);
+  const doubts = new Set(before.flatMap(([name]) => (isCommitInDoubt(journal, name) ? name : [])));
   markRetry(journal, marks, fromStep);
   applyOperatorChanges(journal);
   return before
     .sort(([, a], [, b]) => byStart(a, b))
-    .map(([name, entry]) => ({ name, fate: fateOf(journal, name, entry) }));
+    .map(([name, entry]) => ({ name, fate: fateOf(journal, name, entry), isInDoubt: doubts.has(name) }));
+}
+
+/** The steps of {@link forecastRetry} that run again or go on. */
+export async function readRedoneSteps(engine: Engine, job: JobPlace, fromStep?: string): Promise<string[] | undefined> {
+  const steps = await forecastRetry(engine, job, fromStep);
+  return steps?.flatMap(({ name, fate }) => (fate === "repeated" || fate === "resumed" ? publicName(name) : []));
 }
 
 function fateOf(journal: StepJournal, name: string, { kind }: StepEntry): RetryFate {

@@ -57,18 +57,25 @@ export function forecastCancel(journal: StepJournal, state: string): CancelForec
     return needsUndo(entry) ? "runs" : "if_child_completes";
   }
 
-  const isInDoubt = (name: string, entry: StepEntry) =>
-    isUnprotectedCommit(entry) ||
-    (isCommitStep(entry) && entry.undo === true && !wasRejected(entry) && !isUndone(journal, name));
   return {
     undos: steps.flatMap(([name, entry]) => {
       const fate = fateOf(name, entry);
       return fate === undefined ? [] : { name, fate };
     }),
-    inDoubt: steps.flatMap(([name, entry]) => (isInDoubt(name, entry) ? { name, hasUndo: entry.undo === true } : [])),
+    inDoubt: steps.flatMap(([name, entry]) =>
+      isCommitInDoubt(journal, name) ? { name, hasUndo: entry.undo === true } : [],
+    ),
     shielded: open.flatMap(([name, { shielded }]) => (shielded === true ? name : [])),
     completes,
   };
+}
+
+/** Whether a commit step may have had its effect without returning, and no undo has reversed that. */
+export function isCommitInDoubt(journal: StepJournal, name: string): boolean {
+  const entry = journal.entries.get(name);
+  if (entry === undefined) return false;
+  if (entry.undo !== true) return isUnprotectedCommit(entry);
+  return isCommitStep(entry) && !wasRejected(entry) && !isUndone(journal, name);
 }
 
 /** Whether it is a commit step that has yet to return. Workers of earlier releases mark only those in doubt. */

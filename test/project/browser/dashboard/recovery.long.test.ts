@@ -259,7 +259,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     expect(await page.getByRole("button", { name: "Send message" }).count()).toBe(0);
 
     await press("Cancel job");
-    await stage("cancel-commit", "may already have gone through", "These steps may not be undone");
+    await stage("cancel-commit", "may already have gone through", "These undos depend on a commit step");
     expect(await listed()).toEqual(["pay-out", "pay-out", "charge", "approve"]);
     await press("Close");
 
@@ -269,7 +269,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await row("charge").click();
     await press("Retry from here");
     await stage("rerun-children", "These steps will wait for their children again");
-    expect(await listed()).toEqual(["charge", "pay-out", "review", "trial", "invoice", "quote"]);
+    expect(await listed()).toEqual(["pay-out", "charge", "pay-out", "review", "trial", "invoice", "quote"]);
   });
 
   it("shows why a parent waits for its children", async () => {

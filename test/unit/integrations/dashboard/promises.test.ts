@@ -120,6 +120,19 @@ describe("the dialog that reruns a workflow", () => {
     expect(pages).toBe(1);
   });
 
+  it("warns of a commit that has lost its reply, and would get a new key", async () => {
+    const { lists, started, queue } = setup((step) =>
+      Promise.all([
+        step.run("quote", () => {}),
+        step.run("ship", failing("timeout"), { commit: true, attempts: 2, backoff: "1h" }),
+      ]),
+    );
+    const { id } = await started();
+    await queue.cancel(id, "stuck", { force: true });
+    expect(await lists("redoneSteps", { id, step: "ship" })).toHaveProperty("inDoubt", ["ship"]);
+    expect(await lists("redoneSteps", { id, step: "quote" })).toEqual({ repeated: ["quote"], resumed: ["ship"] });
+  });
+
   it("tells a step that keeps its key from one that gets a new one", async () => {
     const { lists, started } = setup((step) =>
       Promise.all([step.run("quote", () => {}), step.run("ship", () => Promise.reject(new UnrecoverableError("no")))]),

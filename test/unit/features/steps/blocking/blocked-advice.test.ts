@@ -1,7 +1,7 @@
 /** What operators are told to do with a blocked workflow does no harm. */
 
 import { expect, it } from "vitest";
-import { readRedoneSteps } from "../../../../../src/features/recovery/retry/retry-effects.ts";
+import { readRedoneSteps } from "../../../../../src/features/recovery/retry/step-forecast.ts";
 import { type Handler, Queue } from "../../../../../src/index.ts";
 import { stepWorld } from "../../../../support/worlds/test-world.ts";
 import { effectLog, failing } from "../step-functions.ts";

@@ -1,7 +1,7 @@
 /** What `getSteps`, job lists and the CLI's previews show of a workflow's steps. */
 
 import { describe, expect, it } from "vitest";
-import { forecastRetry } from "../../../../../src/features/recovery/retry/step-forecast.ts";
+import { readRedoneSteps } from "../../../../../src/features/recovery/retry/step-forecast.ts";
 import { readEntries } from "../../../../../src/features/steps/journal/journal-reader.ts";
 import { StepCommands } from "../../../../../src/features/steps/journal/step-commands.ts";
 import { readCalledJobs, readCurrentSteps } from "../../../../../src/features/steps/operator/current-steps.ts";
@@ -236,8 +236,7 @@ describe("the preview of fromStep", () => {
     ["has nothing for a waiting job", (step) => step.wait("go"), undefined],
   ])("%s", async (_, last, names) => {
     const { engine, job } = await start(order(last));
-    const redone = (await forecastRetry(engine, job, "prüfen"))?.filter(({ fate }) => fate !== "kept");
-    expect(redone?.map(({ name }) => name)).toEqual(names);
+    expect(await readRedoneSteps(engine, job, "prüfen")).toEqual(names);
   });
 });
 
