@@ -26,7 +26,6 @@ const TITLES: Record<ActionName, string> = {
   changeWorker: "Change worker",
   repair: "Repair queue",
   changeTenant: "Change tenant",
-  cancelTenant: "Cancel jobs of a tenant",
   eraseTenant: "Erase tenant",
 };
 
@@ -60,7 +59,7 @@ const LABELS: Record<string, string> = {
 };
 
 /** The title or another column has these, or they are internal. */
-const OMITTED = ["queue", "change", "beganAt", "key"];
+const OMITTED = ["queue", "change", "key"];
 
 const TIMES = ["since", "until", "dueBy"];
 const CHOICES: Record<string, Record<string, string>> = { state: SHOWN_STATES, waitKind: WAIT_KINDS };

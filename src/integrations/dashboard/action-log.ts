@@ -36,12 +36,17 @@ export class ActionLog {
   }
 
   async record(action: Omit<DashboardAction, "at">): Promise<void> {
-    const { payload, cursor, limit: _limit, home: _home, ...rest } = action.input;
-    const input = payload === undefined ? rest : { ...rest, payload: "[omitted]" };
+    const { payload, batch, until, limit: _limit, home: _home, ...rest } = action.input;
+    const input = {
+      ...rest,
+      ...(payload !== undefined && { payload: "[omitted]" }),
+      // A bulk action's `until` also lists the jobs of its batch.
+      ...(until !== undefined && { until: (until as { time: number }).time }),
+    };
     const entry = { ...action, input, at: this.#ports.clock.now() };
     const [last] = this.entries;
     // The batches of one bulk action appear as a single entry.
-    if (cursor !== undefined && last !== undefined && identityOf(last) === identityOf(entry)) {
+    if (Number(batch) > 0 && last !== undefined && identityOf(last) === identityOf(entry)) {
       this.entries[0] = { ...last, count: (last.count ?? 0) + (entry.count ?? 0) };
     } else if (this.entries.unshift(entry) > ENTRIES_MAX) this.entries.pop();
     try {

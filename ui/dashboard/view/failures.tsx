@@ -4,7 +4,6 @@ import type { ComponentChildren } from "preact";
 import { Card, Empty } from "../../component/surfaces.tsx";
 import { type Output, useRead } from "../api.ts";
 import { BulkDialog } from "../bulk-dialog.tsx";
-import { CancelDialog } from "../cancel-dialog.tsx";
 import { Action } from "../dialog.tsx";
 import { number, plural } from "../format.ts";
 import { Loaded, skewMs, Time } from "../parts.tsx";
@@ -64,7 +63,7 @@ function Entry({ group, kind, examined }: { group: Group; kind: Kind; examined: 
         {kind === "blocked" && (
           <>
             <Action opens={<BulkDialog {...filter} change="promote" />}>Resume group</Action>
-            <Action class="danger" opens={<CancelDialog {...filter} />}>
+            <Action class="danger" opens={<BulkDialog {...filter} change="cancel" />}>
               Cancel group
             </Action>
           </>

@@ -5,9 +5,7 @@ import { useStore } from "../../component/store.ts";
 import { Card, Empty } from "../../component/surfaces.tsx";
 import { type Column, Table } from "../../component/table.tsx";
 import { type Input, type Output, revision, useRead, viewer } from "../api.ts";
-import { BulkDialog, type Change, wordsFor } from "../bulk-dialog.tsx";
-import { CancelAction } from "../cancel-dialog.tsx";
-import { Action } from "../dialog.tsx";
+import { BulkTools } from "../bulk-tools.tsx";
 import { number, optionalDuration, SHOWN_STATES, type ShownState } from "../format.ts";
 import { JobLink, Loaded, Pager, Stat, StateBadge, Time } from "../parts.tsx";
 import { hrefWith, useView } from "../route.ts";
@@ -24,14 +22,14 @@ type Filter = Input<"jobs">;
 /** A search skips empty pages by itself until it has examined this many jobs. */
 const SCANNED_MAX = 100_000;
 
-const VIEWS: Record<ShownState, { changes: Change[]; time: [string, keyof Job & `${string}At`] }> = {
-  pending: { changes: ["remove"], time: ["Added", "createdAt"] },
-  active: { changes: [], time: ["Started", "startedAt"] },
-  scheduled: { changes: ["promote", "remove"], time: ["Due", "dueAt"] },
-  retrying: { changes: ["promote"], time: ["Next attempt", "dueAt"] },
-  awaiting_children: { changes: ["remove"], time: ["Added", "createdAt"] },
-  dead: { changes: ["retry", "remove"], time: ["Failed", "finishedAt"] },
-  completed: { changes: ["remove"], time: ["Finished", "finishedAt"] },
+const TIMES: Record<ShownState, [string, keyof Job & `${string}At`]> = {
+  pending: ["Added", "createdAt"],
+  active: ["Started", "startedAt"],
+  scheduled: ["Due", "dueAt"],
+  retrying: ["Next attempt", "dueAt"],
+  awaiting_children: ["Added", "createdAt"],
+  dead: ["Failed", "finishedAt"],
+  completed: ["Finished", "finishedAt"],
 };
 
 const MEANINGS: Record<ShownState, string> = {
@@ -58,7 +56,7 @@ function Due({ dueAt, waitKind, blocked }: Job) {
 }
 
 function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job> | false)[] {
-  const [timeLabel, timeField] = VIEWS[state ?? "pending"].time;
+  const [timeLabel, timeField] = TIMES[state ?? "pending"];
   return [
     [
       "Job",
@@ -141,29 +139,8 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   const { jobs, ids, column } = useSelection(reading.data?.jobs ?? []);
   const { state } = filter;
   const canChange = !useStore(viewer).isReadOnly && jobs.length > 0;
-  const changes = canChange && state !== undefined ? VIEWS[state].changes : [];
-  const canCancel = canChange && state !== "dead" && state !== "completed";
-  const everything = isFiltered ? "all matching" : "all";
   const selected = ids && jobs.filter(({ id }) => ids.includes(id));
-  const bulkTools =
-    state &&
-    state !== "active" &&
-    changes.map((change) => (
-      <Action
-        key={change}
-        class={change === "remove" ? "danger" : ""}
-        opens={<BulkDialog {...filter} state={state} change={change} selected={selected} />}
-      >
-        {wordsFor(change, filter).verb} {ids ? `${ids.length} selected` : everything}
-      </Action>
-    ));
-  const hasTools = changes.length > 0 || canCancel;
-  const tools = hasTools && (
-    <>
-      {bulkTools}
-      {canCancel && <CancelAction {...filter} selected={selected} everything={everything} />}
-    </>
-  );
+  const tools = canChange && <BulkTools filter={filter} selected={selected} isFiltered={isFiltered} />;
   // The search form has looked for this ID only in memory.
   const mayBeId = filter.id ?? filter.payload;
   const empty = isFiltered ? (
@@ -189,7 +166,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
               rows={jobs}
               keyOf={({ id }) => id}
               empty={empty}
-              columns={[hasTools && column, ...columnsOf(filter, jobs)]}
+              columns={[canChange && column, ...columnsOf(filter, jobs)]}
             />
             <Pager next={page.cursor} />
           </>

@@ -3,38 +3,27 @@
 import { useState } from "preact/hooks";
 import { Notice } from "../../component/surfaces.tsx";
 import { type Output, perform } from "../api.ts";
+import { BulkDialog } from "../bulk-dialog.tsx";
 import { Action, Field, FormDialog } from "../dialog.tsx";
 import { plural } from "../format.ts";
-import { type Summary, type Tenant, tenantText, totalOf } from "../tenant-summary.ts";
-
-/** The reply of the page's latest cancellation or erasure. */
-export type Result = { cancelled: Output<"cancelTenant"> } | { erased: Output<"eraseTenant"> };
+import { type Summary, type Tenant, tenantText } from "../tenant-summary.ts";
 
 export interface TenantProps {
   tenant: Tenant;
   summary: Summary;
-  onResult: (result: Result | undefined) => void;
+  /** Gets the reply of an erasure. */
+  onResult: (erased: Output<"eraseTenant">) => void;
 }
 
 const NAMED_QUEUES_MAX = 10;
 
-function Reach({ tenant, summary: { queueCount, isRestricted } }: TenantProps) {
-  const queues = isRestricted
-    ? `the ${plural(queueCount, "queue")} that this dashboard shows. It does not search the store's other queues`
-    : `every queue (${queueCount} now)`;
+function Reach({ tenant, summary }: TenantProps) {
+  const queues = summary.isRestricted
+    ? `the ${plural(summary.queues.length, "queue")} that this dashboard shows. It does not search the store's other queues`
+    : `every queue (${summary.queues.length} now)`;
   return (
     <p class="full">
       This applies to <strong>{tenantText(tenant)}</strong>, in {queues}.
-    </p>
-  );
-}
-
-function Counts({ summary }: TenantProps) {
-  const [waiting, running, stuck] = (["waiting", "running", "stuck"] as const).map((each) => totalOf(summary, each));
-  return (
-    <p class="full">
-      The page has counted its jobs: {waiting} waiting, {running} running and {stuck} stuck. This also reaches later
-      ones, and those whose data implies the lane or tag.
     </p>
   );
 }
@@ -69,22 +58,12 @@ function PauseDialog({ lane, change, ...props }: TenantProps & { lane: string; c
 }
 
 function CancelDialog(props: TenantProps) {
-  async function run() {
-    const cancelled = await perform("cancelTenant", { home: props.summary.home, ...props.tenant });
-    props.onResult({ cancelled });
-    return { ...cancelled, done: `Cancelled ${plural(cancelled.count, "job")}.` };
-  }
   return (
-    <FormDialog danger title="Cancel the tenant's jobs?" submit="Cancel jobs" done="" run={run}>
+    <BulkDialog {...props.tenant} queue={props.summary.queues} change="cancel">
       <Reach {...props} />
-      <Counts {...props} />
-      <p class="full muted">
-        Waiting jobs are deleted, running jobs are asked to stop, and workflows run their undos. Jobs that an undo or a
-        shield has added, such as refunds, go on. Dead jobs stay, and bulk retries will skip them. History stays, and
-        schedulers keep adding jobs.
-      </p>
+      <p class="muted">Jobs that are added after this count go on. History stays, and schedulers keep adding jobs.</p>
       <PausedCleanUps {...props} />
-    </FormDialog>
+    </BulkDialog>
   );
 }
 
@@ -95,17 +74,16 @@ export function EraseDialog({ force = false, ...props }: TenantProps & { force?:
   const [typed, setTyped] = useState("");
   async function run() {
     const erased = await perform("eraseTenant", { home: summary.home, ...tenant, force });
-    onResult({ erased });
+    onResult(erased);
     return erased;
   }
   const submit = force ? "Give up and erase" : "Erase";
   return (
     <FormDialog danger title="Erase the tenant?" submit={submit} done="" disabled={typed !== name} run={run}>
       <Reach {...props} />
-      <Counts {...props} />
       <p class="full muted">
-        It removes the tenant's schedulers, cancels its jobs, and waits up to ten seconds for their undos. Then it
-        deletes the jobs with their children, and their history.{" "}
+        It removes the tenant's schedulers, cancels all its jobs, including any that arrive meanwhile, and waits up to
+        ten seconds for their undos. Then it deletes the jobs with their children, and their history.{" "}
         {tenant.tag === undefined && "It resets the lane's limits too. "}
         <strong>You cannot undo this.</strong> Stop the tenant's producers first.
       </p>
@@ -138,7 +116,7 @@ export function TenantActions(props: TenantProps) {
   const pausedCount = summary.rows.filter(({ isLanePaused }) => isLanePaused).length;
   return (
     <>
-      {lane !== undefined && pausedCount < summary.queueCount && (
+      {lane !== undefined && pausedCount < summary.queues.length && (
         <Action opens={<PauseDialog {...props} lane={lane} change="pause" />}>Pause</Action>
       )}
       {lane !== undefined && (pausedCount > 0 || summary.uncountedQueues > 0) && (

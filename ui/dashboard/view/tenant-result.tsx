@@ -1,4 +1,4 @@
-/** What a tenant's cancellation or erasure has left, spared, given up or could not check. */
+/** What a tenant's erasure has left, given up or could not check. */
 
 import type { LeftReason } from "../../../src/features/across/erasure-report.ts";
 import { Card, Notice } from "../../component/surfaces.tsx";
@@ -7,7 +7,7 @@ import type { Output } from "../api.ts";
 import { Action } from "../dialog.tsx";
 import { number, plural } from "../format.ts";
 import { href } from "../route.ts";
-import { EraseDialog, type Result, type TenantProps } from "./tenant-actions.tsx";
+import { EraseDialog, type TenantProps } from "./tenant-actions.tsx";
 
 type Erased = Output<"eraseTenant">;
 
@@ -60,7 +60,7 @@ function JobList({ title, total, jobs, isStored }: ListProps) {
   );
 }
 
-function Erasure({ erased, ...props }: TenantProps & { erased: Erased }) {
+export function TenantResult({ erased, ...props }: TenantProps & { erased: Erased }) {
   const { done, incomplete, left, leftCount, unchecked, givenUp, notRun, forcedCount } = erased;
   const force = leftCount > 0 && (
     <Action class="danger" opens={<EraseDialog {...props} force />}>
@@ -92,22 +92,4 @@ function Erasure({ erased, ...props }: TenantProps & { erased: Erased }) {
       />
     </>
   );
-}
-
-function Cancellation({ count, spared, unchecked }: Output<"cancelTenant">) {
-  return (
-    <Notice tone={spared + unchecked > 0 ? "warn" : "good"} title={`Cancelled ${plural(count, "job")}`}>
-      {spared > 0 && <p>Spared {plural(spared, "job")} that an undo or a shield has added, such as refunds.</p>}
-      {unchecked > 0 && (
-        <p>
-          Could not check {plural(unchecked, "job")} without a lane or tag, which may be this tenant's and can still
-          run. {DEFINITIONS}
-        </p>
-      )}
-    </Notice>
-  );
-}
-
-export function TenantResult({ result, ...props }: TenantProps & { result: Result }) {
-  return "erased" in result ? <Erasure {...props} erased={result.erased} /> : <Cancellation {...result.cancelled} />;
 }

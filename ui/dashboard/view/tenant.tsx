@@ -10,7 +10,7 @@ import { number, plural } from "../format.ts";
 import { FilterTabs, JobLink, Loaded, Pager, StateBadge, Time } from "../parts.tsx";
 import { go, href, useView } from "../route.ts";
 import { type Group, type Summary, type Tenant, totalOf } from "../tenant-summary.ts";
-import { type Result, TenantActions } from "./tenant-actions.tsx";
+import { TenantActions } from "./tenant-actions.tsx";
 import { TenantResult } from "./tenant-result.tsx";
 
 type List = Input<"tenantJobs">["list"];
@@ -63,7 +63,7 @@ function QueueName({ queue, error, isPaused, isLanePaused, tenant }: Row & { ten
 }
 
 function Queues({ tenant, summary }: { tenant: Tenant; summary: Summary }) {
-  const { rows, queueCount, uncountedQueues } = summary;
+  const { rows, queues, uncountedQueues } = summary;
   const counts = (Object.keys(GROUPS) as Group[]).map(
     (group): Column<Row> => [
       GROUPS[group],
@@ -76,7 +76,7 @@ function Queues({ tenant, summary }: { tenant: Tenant; summary: Summary }) {
     ],
   );
   return (
-    <Card title="Jobs in memory" tools={<small>{plural(queueCount - uncountedQueues, "queue")} searched</small>}>
+    <Card title="Jobs in memory" tools={<small>{plural(queues.length - uncountedQueues, "queue")} searched</small>}>
       <Table
         rows={rows}
         keyOf={({ queue }) => queue}
@@ -171,7 +171,7 @@ function ChosenTenant({ tenant }: { tenant: Tenant }) {
   const lists = Object.keys(LISTS) as List[];
   const list = lists.find((each) => each === params["list"]) ?? "open";
   const reading = useRead("tenant", tenant, POLL_MS);
-  const [result, setResult] = useState<Result>();
+  const [result, setResult] = useState<Output<"eraseTenant">>();
   const { data } = reading;
   // History has finished jobs that no count includes.
   const tabOf = (each: List) =>
@@ -184,7 +184,7 @@ function ChosenTenant({ tenant }: { tenant: Tenant }) {
       <Loaded of={reading}>
         {(summary) => (
           <>
-            {result && <TenantResult tenant={tenant} summary={summary} result={result} onResult={setResult} />}
+            {result && <TenantResult tenant={tenant} summary={summary} erased={result} onResult={setResult} />}
             <Queues tenant={tenant} summary={summary} />
             <FilterTabs
               name="list"

@@ -73,7 +73,7 @@ export class FlowRetrier {
     return mode === "completed" ? "not_completed" : "not_dead";
   }
 
-  /** Retries a job after its dead required descendants. The `terms` are for the job itself. */
+  /** Retries a job after its dead required descendants. Only a bulk retry applies `terms` to those too. */
   async retryWithDescendants(
     job: JobPlace,
     skipping: Skipping,
@@ -82,7 +82,10 @@ export class FlowRetrier {
   ): Promise<FlowRetry> {
     const plan = new RetryPlan(this.engine, skipping);
     const state = await plan.add(job, terms);
-    return state === undefined ? { outcome: "gone", retried: [], missing: [] } : await this.apply(plan, modePrefix);
+    if (state === undefined) return { outcome: "gone", retried: [], missing: [] };
+    // A bulk retry takes children first. One that has died again since must not run once more with its parent.
+    const isLate = modePrefix === "bulk_" && plan.retries.some(({ endedAt }) => endedAt > (terms?.endedBy ?? endedAt));
+    return isLate ? { outcome: "not_dead", retried: [], missing: [] } : await this.apply(plan, modePrefix);
   }
 
   /** Retries the jobs of a plan, children first. */

@@ -1,16 +1,14 @@
 /** Which facts each action depends on. The forms for limits have theirs in `settings-endpoint.ts`. */
 
-import { readEach, readFields } from "../../../features/command/job-place.ts";
+import { readFields } from "../../../features/command/job-place.ts";
 import { listObjections } from "../../../features/history/history-restore.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { forecastCancel, internalName } from "../../../features/steps/reading.ts";
-import { isValidId } from "../../../protocol/id.ts";
 import type { Facts } from "../facts.ts";
 import { whileUnchanged } from "../job-condition.ts";
 import { cancelFacts, describeJob, payloadFacts, readJobFacts, stepFacts } from "../job-facts.ts";
 import { readAnywhere } from "../past-jobs.ts";
-import { selectionFacts } from "../selection-facts.ts";
 import { assertUnredacted, type Basis, type Services } from "./endpoint.ts";
 import { schedulerFacts } from "./schedulers.ts";
 
@@ -103,20 +101,6 @@ export const ON_JOB = {
   completeStep: ofJob<Step>(({ step }) => [`step:${step}`]),
   completeUndo: ofJob<Step>(({ step }) => [`step:${internalName("undo", step)}`]),
   retry: alsoFromHistory(ofJob<{ queue: string; id: string }>(() => [])),
-};
-
-/** A bulk action on all matches has its count and `until` instead. */
-export const ON_SELECTION: Basis<{ ids?: readonly string[] }> = {
-  subject: ({ ids }) => ids && `selection:${ids.toSorted().join()}`,
-  describe: (id) => `Job ${id} has run or been retried since it was selected.`,
-  async read({ name: queueName }, { ids = [] }, { engine, seen = {} }) {
-    const compared = ids.filter((id) => isValidId(id) && id in seen);
-    const rows = await readEach(compared, async (id) => {
-      const [attempts, finishedAt] = await readFields(engine, { id, queueName }, "attempts", "finished_at");
-      return attempts === undefined ? [] : { id, attempts, finishedAt };
-    });
-    return selectionFacts(rows.flat());
-  },
 };
 
 const describePause = (subject: string, now: string): string =>

@@ -1,4 +1,4 @@
-/** Pauses, resumes, cancels and erases one tenant's jobs, in every queue that the dashboard shows. */
+/** Pauses, resumes and erases one tenant's jobs, in every queue that the dashboard shows. */
 
 import * as v from "valibot";
 import { canStall } from "../../../core/support/timer-time.ts";
@@ -48,14 +48,6 @@ export const ON_TENANT_PAUSE: Basis<{ lane: string }> = {
     return pauseFacts(paused.flat());
   },
 };
-
-/** Cancels the unfinished jobs, in one request. */
-export const cancelTenant = endpoint({ ...HOME, ...TENANT }, async (services, { home: _, ...tenant }) => {
-  const { cancelled, spared, unchecked } = await tenantIn(services, tenant, await shownQueues(services))
-    .cancel("Cancelled from the dashboard")
-    .catch(after("Some jobs may have been cancelled"));
-  return { count: cancelled, spared, unchecked };
-});
 
 /** Erases the tenant. If something is left, the reply lists it, and has `incomplete`. */
 export const eraseTenant = endpoint(

@@ -51,7 +51,7 @@ export const tenant = endpoint(TENANT, async (services, input) => {
     rows: rows.filter(
       (row) => row.isPartial || row.isLanePaused || Object.values(row.counts).some((count) => count > 0),
     ),
-    queueCount: queues.length,
+    queues: queues.map(({ name }) => name),
     uncountedQueues: queues.length - counted.length,
     /** Whether the store can have queues that this dashboard leaves out. */
     isRestricted: services.options.queues !== undefined,

@@ -248,10 +248,22 @@ export const SCENES: Record<keyof typeof ACTIONS, Record<string, Scene>> = {
     async "Retry selected"(shop) {
       await jobIn(shop, ["broken", "dead"]);
       const retry = { prepare: by(/Select JOB/, "Retry 1 selected"), button: "Retry 1 job", read: () => shop.ledger };
-      return { at: ["jobs", { state: "dead" }], ...retry, applied: ["try", "try"], stale: ["since it was selected"] };
+      return { at: ["jobs", { state: "dead" }], ...retry, applied: ["try", "try"], stale: ["Retried 0 of 1 job"] };
     },
   },
   cancelJobs: {
+    async "Cancel all jobs of a tenant"(shop) {
+      const lane = shop.queue.name;
+      await jobIn(shop, ["order", "scheduled"], { lane });
+      return {
+        at: ["tenant", { lane }],
+        prepare: by("Cancel all jobs"),
+        button: "Cancel 1 job",
+        read: () => shop.ledger,
+        applied: ["charge", "refund"],
+        stale: ["Cancelled 0 of 1 job"],
+      };
+    },
     async "Cancel selected"(shop) {
       const { id } = await jobIn(shop, ["broken", "dead"]);
       return {
@@ -261,7 +273,7 @@ export const SCENES: Record<keyof typeof ACTIONS, Record<string, Scene>> = {
         read: () => shop.engine.command(["HEXISTS", `emq:{${shop.queue.name}}:job:${id}`, "withdrawn"]),
         applied: 1,
         meanwhile: () => shop.queue.retry(id),
-        stale: ["since it was selected", 0],
+        stale: ["Cancelled 0 of 1 job", 0],
       };
     },
   },
@@ -385,20 +397,6 @@ export const SCENES: Record<keyof typeof ACTIONS, Record<string, Scene>> = {
       applied: true,
       stale: ["The lane has already been paused"],
     }),
-  },
-  cancelTenant: {
-    async "Cancel all jobs"(shop) {
-      const lane = shop.queue.name;
-      await jobIn(shop, ["order", "scheduled"], { lane });
-      return {
-        at: ["tenant", { lane }],
-        prepare: by("Cancel all jobs"),
-        button: "Cancel jobs",
-        read: () => shop.ledger,
-        applied: ["charge", "refund"],
-        stale: ["Cancelled 0 jobs"],
-      };
-    },
   },
   eraseTenant: {
     async "Erase tenant"(shop) {

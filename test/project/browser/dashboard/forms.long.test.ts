@@ -1,6 +1,6 @@
 /** What the dashboard's forms save, and what they say about it. `ECHOMQ_SCREENSHOTS` names a folder for pictures. */
 
-import { connect, type Handler, Queue, UnrecoverableError, Worker, type WorkerOptions } from "echomq";
+import { connect, FlowProducer, type Handler, Queue, UnrecoverableError, Worker, type WorkerOptions } from "echomq";
 import { createDashboard } from "echomq/dashboard";
 import type { Route } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -51,6 +51,7 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's forms", whyNoChromi
       page,
       modal,
       queue,
+      connection,
       work,
       count,
       stage: stagesOf(page),
@@ -162,6 +163,33 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's forms", whyNoChromi
     await see("Retried 500 jobs.");
     await open("activity", { queue: "" });
     await stage("activity-bulk", "Retry 400 jobs", "Not repeated", "State: Dead");
+  });
+
+  it("name the parents of a bulk action, take only the counted jobs, and offer nothing useless", async () => {
+    const { page, open, press, submit, stage, see, queue, connection, work, count } = await setup();
+    const child = { name: "send", queueName: "mail", opts: { lane: "acme" } };
+    const top = { name: "report", queueName: "mail", opts: { lane: "office" }, children: [child] };
+    await new FlowProducer({ connection }).addBulk(Array.from({ length: 4 }, () => top));
+    const late = await queue.add("send", {}, { lane: "acme", delay: "1h" });
+    await open("jobs", { state: "pending", lane: "acme" });
+    await press("Cancel all matching");
+    await stage("bulk-parents", "Cancel 4 jobs?", "This also fails 4 parents", "in mail, lane office");
+    await queue.promote(late.id);
+    await submit("Cancel 4 jobs");
+    await see("Cancelled 4 jobs.");
+    expect([await late.getState(), await count("dead")]).toEqual(["pending", 4]);
+
+    work(() => {}, { removeOnComplete: false });
+    await eventually(() => late.getState()).toBe("completed");
+    await open("jobs", { state: "all" });
+    const counted = page.waitForResponse(/cancelCount/);
+    await page.getByLabel(`Select ${late.id}`).check();
+    await (await counted).finished();
+    await stage("bulk-nothing-offered");
+    expect(await page.getByRole("button", { name: /^Cancel/ }).count()).toBe(0);
+    await page.getByLabel("Select this page").check();
+    await press("Cancel 5 selected");
+    await see("Cancel 4 of 5 jobs?");
   });
 
   it("count and mark cancelled dead jobs, leave a later form open, and warn before Edit and retry", async () => {

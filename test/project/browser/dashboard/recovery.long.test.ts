@@ -85,7 +85,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await page.locator(".entry", { hasText: "Clean-up failed" }).getByRole("button", { name: "Remove" }).click();
     await stage("remove", "This skips 1 job", "may still be owed");
     expect(await page.getByRole("button", { name: "Remove 0 of 1 job" }).isDisabled()).toBe(true);
-    await page.getByLabel("Also remove 1 workflow").check();
+    await page.getByLabel("Also remove 1 job").check();
     expect(await page.getByRole("button", { name: "Remove 1 job" }).isDisabled()).toBe(false);
     await press("Close");
 

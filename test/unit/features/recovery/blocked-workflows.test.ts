@@ -17,6 +17,7 @@ import { prometheusMetrics } from "../../../../src/runtime/telemetry/prometheus.
 import { writeModule } from "../../../servers/integration/sandbox/sandboxed.ts";
 import { run } from "../../cli/run.ts";
 import { lasting } from "../../cli/store.ts";
+import { pageOf } from "../../integrations/dashboard/page-of.ts";
 import { collect } from "../output/watcher.ts";
 import { blockingShop, type Code, chargeAndShip } from "../steps/blocking/blocking-shop.ts";
 
@@ -52,6 +53,7 @@ function setup(code: Code = shipAndMail, options: Partial<DashboardOptions> = {}
       call(`${name}?input=${encodeURIComponent(JSON.stringify({ queue: "shop", ...input }))}`),
     post: (name: string, input: object) =>
       call(name, { method: "POST", headers, body: JSON.stringify({ queue: "shop", ...input }) }),
+    bulk: pageOf(site.world, "shop").bulk,
     cli: (...args: string[]) =>
       run(args, { env: { ECHOMQ_URL: "valkey://store" }, openEngine: ({ logger }) => lasting(connection, logger) }),
     /** Blocks one order at `mail` until its tries stop, and then two at `ship`. */
@@ -131,7 +133,7 @@ it("the counts, the metrics and the Failures page tell the causes apart", async 
 });
 
 it("a parent that waits in children.run is shown and resumed by its child's error", async () => {
-  const { queue, clock, place, down, after, get, post } = setup((_, { context, job }) =>
+  const { queue, clock, place, down, after, get, bulk } = setup((_, { context, job }) =>
     context.children.run({ parcel: job("pack") }),
   );
   const id = await place();
@@ -139,7 +141,7 @@ it("a parent that waits in children.run is shown and resumed by its child's erro
   const { blocked } = await get("failures");
   expect(blocked.groups).toMatchObject([{ cause: "Error: ship is down", count: 1, latest: { id } }]);
   down.clear();
-  await after(post("bulk", { ...group("Error: ship is down"), change: "promote", limit: 1 }));
+  await after(bulk({ ...group("Error: ship is down"), change: "promote" }));
   expect(await queue.getState(id)).toBe("completed");
 });
 
@@ -159,25 +161,27 @@ it("a sample of a large index has both of its ends", async () => {
 it("the dashboard resumes the workflows of one error, and counts those whose tries have stopped", {
   tags: "slow",
 }, async () => {
-  const { queue, twoOutages, down, after, get, post } = setup();
+  const { queue, twoOutages, down, after, get, post, bulk } = setup();
   const { mailed, shipped } = await twoOutages();
-  expect(await get("count", group("Error: mail is down"))).toMatchObject({ count: 1, stopped: 1 });
-  expect(await get("count", group("Error: ship is down"))).toMatchObject({ count: 2, stopped: 0 });
-  const resume = { ...group("Error: ship is down"), change: "promote", limit: 10 };
-  const { beganAt } = await after(post("bulk", resume));
-  // They are blocked again, and a later page of the same action must not try them twice.
-  expect(await post("bulk", { ...resume, beganAt })).toMatchObject({ count: 0 });
+  const stopped = await get("count", { ...group("Error: mail is down"), change: "promote" });
+  expect(stopped).toMatchObject({ count: 1, consequences: [{ kind: "outlives_key", count: 1 }] });
+  const resume = { ...group("Error: ship is down"), change: "promote" };
+  const { until, ...counted } = await get("count", resume);
+  expect(counted).toMatchObject({ count: 2, consequences: [] });
+  await after(post("bulk", { ...resume, until }));
+  // They are blocked again, and a colleague with the same count must not try them twice.
+  expect(await post("bulk", { ...resume, until })).toMatchObject({ count: 0 });
   down.clear();
-  expect(await after(post("bulk", resume))).toMatchObject({ count: 2 });
+  expect(await after(bulk(resume))).toMatchObject({ count: 2 });
   const states = await Promise.all([mailed, ...shipped].map((id) => queue.getState(id)));
   expect(states).toEqual(["scheduled", "completed", "completed"]);
 });
 
 it("the dashboard cancels the workflows of one error", async () => {
-  const { queue, twoOutages, done, after, get, post } = setup();
+  const { queue, twoOutages, done, after, get, bulk } = setup();
   const { mailed, shipped } = await twoOutages();
   expect(await get("cancelCount", group("Error: ship is down"))).toMatchObject({ count: 2 });
-  expect(await after(post("cancelJobs", group("Error: ship is down")))).toEqual({ count: 2 });
+  expect(await after(bulk({ ...group("Error: ship is down"), change: "cancel" }))).toEqual({ count: 2 });
   const states = await Promise.all([mailed, ...shipped].map((id) => queue.getState(id)));
   expect(states).toEqual(["scheduled", "dead", "dead"]);
   expect(done.filter((name) => name === "refund")).toHaveLength(2);

@@ -155,13 +155,16 @@ describe("a refund", () => {
 
   it("is spared by the dashboard, which says so", async () => {
     const { world, names } = await refunded();
-    const { post } = pageOf(world, "bank", { queues: ["bank"] });
-    const removal = { state: "pending", lane: "acme", change: "remove", limit: 10 };
-    expect(await post("bulk", removal)).toMatchObject({ count: 0, skipped: { undo_owed: 1 } });
-    expect(await post("cancelJobs", { lane: "acme" })).toMatchObject({
-      count: 0,
-      warnings: expect.arrayContaining([expect.stringContaining("spares 1 job")]) as unknown,
-    });
+    const { get, post } = pageOf(world, "bank", { queues: ["bank"] });
+    const spared = { count: 0, skipped: { undo_owed: 1 } };
+    for (const [count, action, input] of [
+      ["count", "bulk", { state: "pending", lane: "acme", change: "remove" }],
+      ["cancelCount", "cancelJobs", { lane: "acme" }],
+    ] as const) {
+      expect(await get(count, input)).toMatchObject(spared);
+      const { until } = (await get(count, { ...input, force: true })) as { until: object };
+      expect(await post(action, { ...input, until })).toMatchObject(spared);
+    }
     expect(await names()).toEqual(["refund"]);
   });
 });

@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { defineQueue, type Queue, UnrecoverableError } from "../../../../src/index.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
-import { pageOf } from "../../integrations/dashboard/page-of.ts";
+import { bulkPages } from "../../integrations/dashboard/bulk-fixture.ts";
 
 const ACME = { lane: "acme", tags: ["acme"] };
 
@@ -45,15 +45,13 @@ it.each([{ lane: "acme" }, { tag: "acme" }])(
   "the dashboard halts %o between its pages, and no longer",
   async (filter) => {
     const { world, queue, ran, start } = await setup(1200);
-    const { post } = pageOf(world, "q", { queues: ["q"] });
-    const remove = (cursor?: string) =>
-      post("bulk", { ...filter, state: "pending", change: "remove", limit: 5000, cursor }) as Promise<{
-        cursor?: string;
-      }>;
-    let { cursor } = await remove();
-    await start();
-    expect(cursor).toBeDefined();
-    while (cursor !== undefined) ({ cursor } = await remove(cursor));
+    const { open } = await bulkPages(world, { queues: ["q"] });
+    const { confirm } = await open({ change: "remove", filter: { ...filter, state: "pending" } });
+    let started: Promise<unknown> | undefined;
+    await confirm(() => {
+      started ??= start();
+      return started;
+    });
     await queue.add("next", {}, ACME);
     await world.advance(10);
     expect(ran).toEqual(["next"]);

@@ -32,12 +32,13 @@ function setup(options: Partial<DashboardOptions> = {}) {
     await stores[queue].put("dead", at, id);
     return id;
   }
-  const { get, post } = pageOf({ connection: engine }, undefined, { queues: ["q", "r"], ...options });
+  const { get, post, bulk } = pageOf({ connection: engine }, undefined, { queues: ["q", "r"], ...options });
   return {
     engine,
     kill,
     get,
     post,
+    bulk,
     clock: ports.clock,
     censusOf: (limits: Partial<CensusLimits>) =>
       new DeadCensus(engine, new TextRedactor({ authorize: () => true }), {
@@ -82,7 +83,7 @@ it("counts a job that dies in the same millisecond as the last one counted, or i
 });
 
 it("a group's actions reach the jobs that it counts, and no cancelled job", async () => {
-  const { kill, groups, get, post } = setup();
+  const { kill, groups, get, bulk } = setup();
   for (const line of ["card declined", "card declined", "key revoked"])
     await kill(`Error: Payment failed\n${line}\n    at pay (/app/pay.js:1:2)`);
   await kill("enough", { cancel: "enough" });
@@ -94,7 +95,7 @@ it("a group's actions reach the jobs that it counts, and no cancelled job", asyn
   const dead = { queue: "q", state: "dead" };
   for (const [cause, count] of Object.entries(others))
     expect(await get("count", { ...dead, cause })).toMatchObject({ count });
-  expect(await post("bulk", { ...dead, cause: declined, change: "remove", limit: 9 })).toMatchObject({ count: 2 });
+  expect(await bulk({ ...dead, cause: declined, change: "remove" })).toMatchObject({ count: 2 });
   expect(await groups()).toEqual(others);
 });
 

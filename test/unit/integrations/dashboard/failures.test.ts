@@ -91,14 +91,14 @@ it("groups retrying jobs and steps by error, and retries only that group", async
     { cause: "Error: secret problem", count: 1 },
   ]);
   const group = { queue: "q", state: "retrying", cause: "Error: SMTP is down" };
-  expect(await get("count", group)).toMatchObject({ count: 3 });
-  const { count, beganAt } = await post("bulk", { ...group, change: "promote", limit: 3 });
+  const { until } = await get("count", { ...group, change: "promote" });
+  const { count } = await post("bulk", { ...group, change: "promote", until });
   await world.clock.advance(10);
   const runs = (await queue.searchJobs({})).jobs.map(({ name, attempts }) => `${name} ${attempts}`);
   expect([count, runs.sort()]).toEqual([3, ["flow 2", "mail 2", "mail 2", "other 1", "sleeper 1"]]);
-  // They have failed again, but a later batch of the same action leaves them alone.
-  expect(await post("bulk", { ...group, change: "promote", limit: 3, beganAt })).toMatchObject({ count: 0 });
-  expect(await post("bulk", { ...group, change: "remove", limit: 3 })).toMatchObject({ code: "invalid_option" });
+  // They have failed again, but a colleague's action with the same count leaves them alone.
+  expect(await post("bulk", { ...group, change: "promote", until })).toMatchObject({ count: 0 });
+  expect(await post("bulk", { ...group, change: "remove", until })).toMatchObject({ code: "invalid_option" });
 });
 
 it("redacts the error of a retrying step", async () => {
@@ -142,7 +142,7 @@ it("the flow graph labels a deleted child with the step that called it", async (
 });
 
 it("groups that share a headline are told apart by their innermost cause, also after a step or a deadline", async () => {
-  const { get, post, queue, world } = setup();
+  const { get, queue, world } = setup();
   const causes = ["certificate has expired", "connect ECONNREFUSED"];
   for (const cause of causes) {
     await queue.add("fetch", cause);
@@ -159,8 +159,8 @@ it("groups that share a headline are told apart by their innermost cause, also a
     ...expected("deadline exceeded (caused by TypeError: fetch failed)"),
   ]);
   const [cause] = expected("TypeError: fetch failed");
-  const request = { queue: "q", state: "retrying", change: "promote", limit: 10, cause };
-  expect(await post("bulk", request)).toMatchObject({ count: 1 });
+  const request = { queue: "q", state: "retrying", change: "promote", cause };
+  expect(await pageOf(world, "q").bulk(request)).toMatchObject({ count: 1 });
 });
 
 it("many hosts that cannot be resolved are one group", async () => {
@@ -219,12 +219,12 @@ it("a retrying group leaves out the blocked workflows that have its error, and s
 });
 
 it.each(["the dashboard", "another process"])("a dead job leaves its group when %s cancels it", async (by) => {
-  const { queue, run, get, post, world } = setup();
+  const { queue, run, get, bulk, world } = setup();
   const { id } = await queue.add("mail", {}, { attempts: 1 });
   await queue.add("mail", {}, { attempts: 1 });
   await run();
   const [{ cause, count }] = (await get("failures")).groups;
-  if (by === "the dashboard") await post("cancelJobs", { ids: [id] });
+  if (by === "the dashboard") await bulk({ change: "cancel", ids: [id] });
   else await queue.cancel(id).then(() => world.clock.advance("10s"));
   expect([count, await get("failures")]).toMatchObject([2, { total: 1, groups: [{ count: 1 }] }]);
   expect(await get("count", { state: "dead", cause })).toMatchObject({ count: 1 });

@@ -62,14 +62,14 @@ describe.each(PLACES)("an ending that is a %s", (place) => {
     const id = await site.run("order", { jobId: "order-1" });
     await site.run("run");
     await settle(site);
-    const { get, post } = site;
+    const { get } = site;
     expect((await get("queue")).counts).toMatchObject({ completed: 0, dead: 0 });
     for (const filter of [{}, { state: "completed" }, { state: "dead" }, { id }, { id: "order-1" }])
       expect((await get("jobs", filter)).jobs).toEqual([]);
     expect((await get("allJobs", { queue: undefined, search: "order-1" })).rows).toEqual([]);
     expect(await get("count", { state: "dead", name: "order" })).toMatchObject({ count: 0 });
     for (const selection of [{}, { ids: [id] }])
-      expect(await post("bulk", { state: "dead", change: "retry", limit: 10, ...selection })).toEqual({ count: 0 });
+      expect(await site.bulk({ state: "dead", change: "retry", ...selection })).toEqual({ count: 0 });
   });
 
   it("shows its own steps, logs, errors and result, although the job has ended again", async () => {

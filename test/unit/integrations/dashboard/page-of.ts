@@ -17,11 +17,17 @@ export function pageOf(
   const read = (name: string, input = {}) =>
     open(`_api/${name}?input=${encodeURIComponent(JSON.stringify({ queue, ...input }))}`);
   const headers = { "Content-Type": "application/json; charset=utf-8" };
-  return {
-    open,
-    read,
-    get: async (name: string, input = {}) => await (await read(name, input)).json(),
-    post: async (name: string, input = {}) =>
-      await (await open(`_api/${name}`, { method: "POST", headers, body: JSON.stringify({ queue, ...input }) })).json(),
-  };
+  const get = async (name: string, input = {}) => await (await read(name, input)).json();
+  const post = async (name: string, input = {}) =>
+    await (await open(`_api/${name}`, { method: "POST", headers, body: JSON.stringify({ queue, ...input }) })).json();
+  /** Counts the jobs of a bulk action, and applies it to them in one batch. */
+  async function bulk({ change, ...scope }: { change: string; [name: string]: unknown }) {
+    const isCancel = change === "cancel";
+    const input = isCancel ? scope : { ...scope, change };
+    const counted = await get(isCancel ? "cancelCount" : "count", input);
+    return "code" in counted
+      ? counted
+      : await post(isCancel ? "cancelJobs" : "bulk", { ...input, until: counted.until });
+  }
+  return { open, read, get, post, bulk };
 }

@@ -211,7 +211,7 @@ it.each([
 
 describe("the action log", () => {
   const first = { user: "ada", action: "bulk", input: { queue: "q", limit: 9 }, outcome: "ok", count: 2 };
-  const next = { ...first, input: { queue: "q", limit: 7, cursor: "c" }, count: 3 };
+  const next = { ...first, input: { queue: "q", limit: 7, batch: 1 }, count: 3 };
 
   it.each<[object, unknown[]]>([
     [{}, [5]],

@@ -9,6 +9,7 @@ import type { DashboardAction, DashboardOptions } from "../../../../src/integrat
 import { failCalls } from "../../../support/fail-calls.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
+import { bulkPages } from "./bulk-fixture.ts";
 import { pageOf } from "./page-of.ts";
 import { MAIL, ORDERS, openShop } from "./tenant-fixture.ts";
 
@@ -153,7 +154,7 @@ it("counts 200 queues, and lists and pauses them all", { tags: "slow" }, async (
   for (let number = 100; number < 300; number++) await world.queue(`q${number}`).add("other", {});
   await world.queue("z").add("last", {}, ACME);
   const { get, post } = pageOf(world, undefined);
-  expect(await get("tenant", ACME)).toMatchObject({ rows: [], queueCount: 201, uncountedQueues: 1 });
+  expect(await get("tenant", ACME)).toMatchObject({ rows: [], queues: { length: 201 }, uncountedQueues: 1 });
   expect((await get("tenantJobs", { ...ACME, list: "open" })).rows).toMatchObject([{ queue: "z" }]);
   await post("changeTenant", { ...ACME, change: "pause" });
   expect((await world.queue("z").lane("acme").counts()).isPaused).toBe(true);
@@ -182,7 +183,6 @@ describe("the dashboard's rules", () => {
   const REQUESTS = {
     tenant: {},
     tenantJobs: { list: "open" },
-    cancelTenant: {},
     eraseTenant: {},
   };
   async function codesOf(page: ReturnType<typeof pageOf>, tenant: object) {
@@ -194,20 +194,20 @@ describe("the dashboard's rules", () => {
 
   it.each([{}, { tag: "" }, { lane: "" }, { ...ACME, tag: "" }])("refuse the empty tenant %o", async (tenant) => {
     const { open, namesOf, log } = await setup();
-    expect(await codesOf(open(), tenant)).toEqual(Array(4).fill(expect.stringMatching(/^invalid_/)));
+    expect(await codesOf(open(), tenant)).toEqual(Array(3).fill(expect.stringMatching(/^invalid_/)));
     expect(await namesOf("open")).toHaveLength(4);
-    expect(log.map(({ applied }) => applied)).toEqual([undefined, undefined]);
+    expect(log.map(({ applied }) => applied)).toEqual([undefined]);
   });
 
   it("let a read-only viewer look, and record what they tried", async () => {
     const { open, log } = await setup({ authorize: () => ({ user: "ada", readOnly: true }) });
-    expect(await codesOf(open(), ACME)).toEqual([undefined, undefined, "forbidden", "forbidden"]);
-    expect(log[1]).toMatchObject({ user: "ada", action: "eraseTenant", input: ACME, outcome: "forbidden" });
+    expect(await codesOf(open(), ACME)).toEqual([undefined, undefined, "forbidden"]);
+    expect(log[0]).toMatchObject({ user: "ada", action: "eraseTenant", input: ACME, outcome: "forbidden" });
   });
 
   it("hide tags and errors under redaction", async () => {
     const { open, rowsOf } = await setup({ redact: true });
-    expect(await codesOf(open(), { tag: "org:acme" })).toEqual(Array(4).fill("forbidden"));
+    expect(await codesOf(open(), { tag: "org:acme" })).toEqual(Array(3).fill("forbidden"));
     const rows = [...(await rowsOf("open")), ...(await rowsOf("finished"))];
     expect(rows).toHaveLength(6);
     expect(JSON.stringify(rows)).not.toMatch(/ada@|org:/);
@@ -233,7 +233,7 @@ describe("the dashboard's rules", () => {
     const { get, post } = open({ queues: [MAIL] });
     expect(await get("tenant", ACME)).toMatchObject({ rows: [{ queue: "mail" }], isRestricted: true });
     await post("changeTenant", { ...ACME, change: "pause" });
-    await post("cancelTenant", ACME);
+    expect((await get("tenant", ACME)).queues).toEqual(["mail"]);
     await post("eraseTenant", ACME);
     expect((await orders.lane("acme").counts()).isPaused).toBe(false);
     expect(await namesOf("open")).toEqual(["orders blocked", "orders order"]);
@@ -257,24 +257,22 @@ describe("an action", () => {
     expect(await pauses()).toEqual([false, false]);
   });
 
-  it("cancels once for each request, and spares the refund when it is repeated", async () => {
-    const { world, open, intent, mail, ledger, namesOf, log } = await setup();
-    const request = { ...ACME, ...intent() };
-    expect(await open().post("cancelTenant", request)).toEqual({ count: 4, spared: 0, unchecked: 0 });
+  it("cancels the counted jobs of every queue, and spares the refund when it is repeated", async () => {
+    const { world, open, mail, ledger, namesOf } = await setup();
+    const pages = await bulkPages(world, { queues: [ORDERS, MAIL] });
+    const { queues } = await open().get("tenant", ACME);
+    const count = () => pages.open({ change: "cancel", queues, filter: ACME });
+    const first = await count();
+    const late = await mail.add("send", { tenant: "acme" }, { delay: "1d" });
+    expect([await first.confirm(), first.tally.skipped]).toEqual([first.tally.count, {}]);
     await world.drain();
-    await mail.add("send", { tenant: "acme" }, { delay: "1d" });
-    expect(await open().post("cancelTenant", request)).toMatchObject({ count: 4, isReplay: true });
-    expect(await open().post("cancelTenant", { ...ACME, ...intent() })).toEqual({ count: 1, spared: 1, unchecked: 0 });
+    const second = await count();
+    expect([second.ids, second.tally.skipped, await second.confirm()]).toEqual([[late.id], { undo_owed: 1 }, 1]);
     const [refund] = (await open().get("tenantJobs", { ...ACME, list: "open" })).rows;
     expect(await open().get("job", { queue: "mail", id: refund.id })).toMatchObject({ isOwed: true });
     await world.advance("61m");
     expect(ledger).toEqual(["charge acme", "charge globex", "refund acme"]);
     expect(await namesOf("open", { lane: "globex" })).toHaveLength(4);
-    expect(log.map(({ input, outcome, count }) => ({ input, outcome, count }))).toEqual([
-      { input: ACME, outcome: "ok", count: 4 },
-      { input: ACME, outcome: "replayed", count: undefined },
-      { input: ACME, outcome: "ok", count: 1 },
-    ]);
   });
 
   it("reaches a job that was added by name, or says that it could not check it", async () => {
@@ -282,10 +280,14 @@ describe("an action", () => {
     const byName = world.queue("mail");
     const { id } = await byName.add("send", { tenant: "initech" }, { delay: "1d" });
     const tenant = { lane: "initech" };
+    const inMail = { ...tenant, queue: "mail" };
     const blind = open({ queues: undefined });
-    expect(await blind.post("cancelTenant", tenant)).toMatchObject({ count: 0, unchecked: 1 });
+    expect(await blind.get("cancelCount", inMail)).toMatchObject({
+      count: 0,
+      warnings: [expect.stringContaining("Could not check")],
+    });
     expect(await blind.post("eraseTenant", tenant)).toMatchObject({ unchecked: ["mail"], incomplete: {} });
-    expect(await open().post("cancelTenant", tenant)).toMatchObject({ count: 1, unchecked: 0 });
+    expect(await open().bulk({ ...inMail, change: "cancel" })).toEqual({ count: 1 });
     expect(await byName.getState(id)).not.toBe("scheduled");
   });
 
@@ -345,7 +347,7 @@ describe("an action", () => {
       error: new EchoMQError("server_busy", "Busy"),
       only: (name) => name === "CANCEL",
     });
-    expect((await page.post("cancelTenant", ACME)).message).toBe(
+    expect((await page.bulk({ ...ACME, queue: "orders", change: "cancel" })).message).toBe(
       "Some jobs may have been cancelled before this error. Busy",
     );
     expect(log).toMatchObject([{ outcome: "server_busy", applied: expect.any(String) }]);

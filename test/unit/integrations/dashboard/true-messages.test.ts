@@ -45,29 +45,29 @@ it("a list of redacted fields hides progress that is a string", async () => {
 
 describe("a bulk action", () => {
   it("counts the dead jobs that it cancels, which the list then marks", async () => {
-    const { get, post, started } = setup();
+    const { bulk, get, started } = setup();
     const ids = [(await started()).id, (await started()).id];
-    expect(await post("cancelJobs", { ids })).toEqual({ count: 2 });
+    expect(await bulk({ change: "cancel", ids })).toEqual({ count: 2 });
     expect((await get("jobs", { state: "dead" })).jobs).toMatchObject(ids.map(() => ({ activity: "cancelled" })));
-    expect(await post("cancelJobs", { ids })).toEqual({ count: 0 });
+    expect(await bulk({ change: "cancel", ids })).toEqual({ count: 0 });
   });
 
   it("says how many jobs it had cancelled before it failed", async () => {
-    const { post, queue, started, world } = setup();
-    const ids = [(await started({ delay: "1h" })).id, (await started({ delay: "1h" })).id];
+    const { bulk, queue, world } = setup();
+    await queue.addBulk(Array.from({ length: 101 }, () => ({ name: "flow", data: {}, opts: { delay: "1h" } })));
     let calls = 0;
-    failCalls(world.connection, "act", { error: TIMEOUT, only: (name) => name === "CANCEL" && ++calls === 2 });
-    expect((await post("cancelJobs", { ids })).message).toBe(
-      "At least 1 job had been cancelled before this error. The server did not reply.",
+    failCalls(world.connection, "act", { error: TIMEOUT, only: (name) => name === "BULK" && ++calls === 2 });
+    expect((await bulk({ change: "cancel" })).message).toBe(
+      "At least 100 jobs had been cancelled before this error. The server did not reply.",
     );
     expect(await queue.getJobCounts("scheduled")).toMatchObject({ scheduled: 1 });
   });
 
   it("says that the queue is paused", async () => {
-    const { post, queue, started } = setup();
+    const { bulk, queue, started } = setup();
     await started();
     await queue.pause();
-    expect(await post("bulk", { state: "dead", change: "retry", limit: 1 })).toMatchObject({ count: 1, ...PAUSED });
+    expect(await bulk({ state: "dead", change: "retry" })).toMatchObject({ count: 1, ...PAUSED });
   });
 });
 
@@ -120,8 +120,9 @@ it("every retry of a superseded job is previewed as that, and needs force", asyn
   for (const input of [{}, { isFlow: true }])
     expect(await get("retryPreview", { id, ...input })).toMatchObject([{ kind: "superseded" }]);
   const all = { state: "dead", change: "retry" };
-  expect(await get("bulkPreview", all)).toMatchObject({ skips: ["superseded"] });
-  expect(await post("bulk", { ...all, limit: 10 })).toMatchObject({ count: 0, skipped: { superseded: 1 } });
+  expect(await get("count", all)).toMatchObject({ count: 0, skipped: { superseded: 1 } });
+  const { until } = await get("count", { state: "dead" });
+  expect(await post("bulk", { ...all, until })).toMatchObject({ count: 0, skipped: { superseded: 1 } });
   const refusal = { code: "state", message: expect.stringContaining("Newer data") };
   expect(await post("changeJob", { id, change: "retry" })).toMatchObject(refusal);
   expect(await post("editJob", { id, payload: "7", retry: true })).toMatchObject(refusal);
