@@ -24,14 +24,34 @@ function keepPlaces<Row>(shown: readonly PlacedRow<Row>[], latest: readonly Plac
   return [...rows.values()].slice(0, Math.max(HELD_ROWS_MAX, shown.length, latest.length));
 }
 
+/** Shifts the page against what appears or goes above an element, until the returned function is called. */
+function pin(element: HTMLElement): () => void {
+  const page = element.closest("main") ?? document.body;
+  const topOf = () => element.getBoundingClientRect().top + scrollY;
+  const top = topOf();
+  let shift = 0;
+  const observer = new MutationObserver(() => {
+    if (element.isConnected) shift += top - topOf();
+    page.style.marginTop = `${shift}px`;
+  });
+  observer.observe(page, { childList: true, characterData: true, subtree: true });
+  // The browser would otherwise correct the same change again, by scrolling.
+  page.style.overflowAnchor = "none";
+  return () => {
+    observer.disconnect();
+    Object.assign(page.style, { marginTop: "", overflowAnchor: "" });
+    scrollBy(0, -shift);
+  };
+}
+
 /** `holder` has the props for the element whose children are the rows. `isBehind` says that they differ from `list`. */
 export function useSteadyRows<Row, Holder extends HTMLElement>(list: readonly Row[], keyOf: KeyOf<Row>) {
   const ref = useRef<Holder>(null);
-  const isPointed = useRef(false);
+  const [isPointed, setPointed] = useState(false);
   const last = useRef({ rows: [] as PlacedRow<Row>[], address: location.href });
   const [, render] = useState({});
   // A touch leaves `:hover` behind, and a dialog that opens sends no `pointerleave`.
-  const isInUse = ref.current?.matches(isPointed.current ? ":hover, :has(:focus-visible)" : ":has(:focus-visible)");
+  const isInUse = ref.current?.matches(isPointed ? ":hover, :has(:focus-visible)" : ":has(:focus-visible)");
   // Another address asks for another list.
   const isHeld = isInUse === true && last.current.address === location.href;
   const latest = list.map((row, index) => ({ key: keyOf(row, index), row, hasLeft: false }));
@@ -43,15 +63,11 @@ export function useSteadyRows<Row, Holder extends HTMLElement>(list: readonly Ro
   useLayoutEffect(() => {
     for (const [at, { style }] of elements.entries()) style.setProperty("--held-height", heights[at] ?? "");
   });
+  useLayoutEffect(() => (isPointed && ref.current ? pin(ref.current) : undefined), [isPointed]);
   const holder = {
     ref,
-    onPointerOver: () => {
-      isPointed.current = true;
-    },
-    onPointerLeave: () => {
-      isPointed.current = false;
-      render({});
-    },
+    onPointerOver: () => setPointed(true),
+    onPointerLeave: () => setPointed(false),
     // The focus may be on its way to another row.
     onFocusOut: () => void setTimeout(() => render({})),
   };

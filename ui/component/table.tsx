@@ -74,3 +74,21 @@ export function Table<Row>({ rows: list, keyOf, columns, empty, stacks }: Props<
     </div>
   );
 }
+
+/** A list of entries that have no columns. */
+export function Entries<Row>(props: Pick<Props<Row>, "rows" | "keyOf" | "empty"> & { children: Column<Row>[1] }) {
+  const { rows, holder, isBehind } = useSteadyRows<Row, HTMLDivElement>(props.rows, props.keyOf);
+  if (rows.length === 0) return <div>{props.empty}</div>;
+  return (
+    <>
+      <div {...holder}>
+        {rows.map(({ key, row, hasLeft }) => (
+          <div key={key} class={hasLeft ? "entry left" : "entry"}>
+            {props.children(row)}
+          </div>
+        ))}
+      </div>
+      {isBehind && BEHIND}
+    </>
+  );
+}

@@ -1,6 +1,7 @@
 /** Words for a recorded action: what was asked for, with which arguments, and how it ended. */
 
 import { isInDoubt } from "../../src/integrations/dashboard/in-doubt.ts";
+import { inWords } from "../../src/integrations/dashboard/input-text.ts";
 import { laneTexts, limitTexts, retentionTexts } from "../../src/integrations/dashboard/settings.ts";
 import type { ActionName, Output } from "./api.ts";
 import { dateTime, plural, SHOWN_STATES, WAIT_KINDS } from "./format.ts";
@@ -65,13 +66,11 @@ const TIMES = ["since", "until", "dueBy"];
 const CHOICES: Record<string, Record<string, string>> = { state: SHOWN_STATES, waitKind: WAIT_KINDS };
 const IDS_MAX = 5;
 
-const capitalized = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
-
 /** An invalid request has no arguments, and a bulk action that has failed no count. */
 export function titleOf({ action, input, count }: Entry): string {
   const { change = "change" } = input as { change?: string };
   return (JOB_CHANGES[change] ?? TITLES[action as ActionName])
-    .replace("Change", capitalized(change))
+    .replace("Change", inWords(change))
     .replace("queue", "lane" in input ? "lane" : "queue")
     .replace("jobs", count === undefined ? "jobs" : plural(count, "job"));
 }
@@ -97,12 +96,7 @@ const isSet = (value: unknown) => (Array.isArray(value) ? value.length > 0 : (va
 
 function argumentTexts(input: Entry["input"]): Record<string, string> {
   const shown = Object.entries(input).filter(([name, value]) => !OMITTED.includes(name) && isSet(value));
-  return Object.fromEntries(
-    shown.map(([name, value]) => [
-      LABELS[name] ?? capitalized(name.replace(/[A-Z]/g, " $&").toLowerCase()),
-      valueText(name, value),
-    ]),
-  );
+  return Object.fromEntries(shown.map(([name, value]) => [LABELS[name] ?? inWords(name), valueText(name, value)]));
 }
 
 function valueText(name: string, value: unknown): string {

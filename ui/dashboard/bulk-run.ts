@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { type Output, RefusedError } from "./api.ts";
 import type { Batch } from "./bulk-batches.ts";
 import { addSkipped, type Skipped } from "./bulk-count.ts";
-import { closeDialog, report, withWarnings } from "./dialog.tsx";
+import { closeDialog, useReport, withWarnings } from "./dialog.tsx";
 import { countOutOf, number, plural } from "./format.ts";
 
 interface Progress {
@@ -26,6 +26,7 @@ const NONE: Progress = { batches: 0, sent: 0, done: 0, skipped: {} };
 export function useBulkRun(total: number, past: string) {
   const [state, setState] = useState<Progress & { isRunning: boolean; error?: Error }>();
   const isOpen = useRef(true);
+  const report = useReport();
   useEffect(
     () => () => {
       isOpen.current = false;

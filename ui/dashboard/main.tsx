@@ -9,7 +9,7 @@ import { closeDialog, ignoreSecondClick, Overlays } from "./dialog.tsx";
 import { plural } from "./format.ts";
 import { onKeyDown } from "./keyboard.tsx";
 import { skewMs } from "./parts.tsx";
-import { isJobId, useView, useViewPath } from "./route.ts";
+import { href, isJobId, useView, useViewPath } from "./route.ts";
 import { Sidebar } from "./sidebar.tsx";
 import { containTextDirection, escapeDirection } from "./text-direction.ts";
 import { Activity } from "./view/activity.tsx";
@@ -47,6 +47,23 @@ function UnreadQueues({ count }: { count: number }) {
       The overview says why.
     </Notice>
   );
+}
+
+function DamagedKeys({ queues }: { queues: Output<"overview">["damagedKeys"] }) {
+  return queues.map(({ keys, queue }) => (
+    <Notice
+      key={queue}
+      tone="bad"
+      title={`A key of ${queue} has the wrong type`}
+      tools={
+        <a class="button" href={href("doctor", { queue })}>
+          Open the doctor
+        </a>
+      }
+    >
+      Counts and lists are incomplete until it is repaired. <code class="lines">{keys.join(", ")}</code>
+    </Notice>
+  ));
 }
 
 function View({ overview }: { overview: Reading<Output<"overview">> }) {
@@ -129,6 +146,7 @@ function App() {
     <div class="shell">
       <Sidebar overview={overview} />
       <main class="page stack" tabIndex={-1}>
+        <DamagedKeys queues={overview.data?.damagedKeys ?? []} />
         <View key={view === "job" ? view : (params["queue"] ?? view)} overview={overview} />
         <Overlays />
       </main>

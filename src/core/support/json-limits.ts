@@ -28,8 +28,9 @@ export function exceededJsonLimit(bytes: Uint8Array): string | undefined {
       if (++containers > CONTAINERS_MAX) return `has more than ${CONTAINERS_MAX} objects and arrays`;
     } else if (char >= "0" && char <= "9") {
       const number = numberAt(bytes, at);
+      const sign = charAt(bytes, at - 1) === "-" ? "-" : "";
       if (!isKept(number))
-        return `has a number that is too large to store exactly: write it as a string, ${quote(number)}`;
+        return `has a number that is too large to store exactly: write it as a string, ${quote(sign + number)}`;
       at += number.length - 1;
     }
   }

@@ -1,10 +1,12 @@
 /** Checks singleton and deduplication keys. Each check uses one atomic read, so it never sees a partial update. */
 
-import type { Bytes } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { HALTS_KEY_MS, TOKENS_KEPT_MAX, WORKER_ENTRIES_MAX } from "../../protocol/shared-values.ts";
 import { storedInteger } from "../../protocol/stored-integer.ts";
 import type { ExamineDedup } from "../command/reply/read/examine.generated.ts";
 import type { ShowScheduler } from "../command/reply/repeat/show.generated.ts";
+import { readRule } from "../scheduler/recurrence.ts";
 import type { Fault } from "./finding.ts";
 
 /** Maximum wake-up signals when lanes or other client implementations push them. */
@@ -96,6 +98,14 @@ export function judgeRepeat(set: Bytes, name: Bytes, { score, record }: ShowSche
   const place = score === "" ? "has no next occurrence" : `has an invalid next occurrence: ${score}`;
   const detail = hasRecord ? place : "has no record";
   return [{ code: "repeat-place", suffix: set, member: name, detail, subject }];
+}
+
+/** Checks that a scheduler's rule can be read. Only its owner knows the right one, so it has no repair. */
+export function judgeRule(set: Bytes, name: Bytes, { record }: ShowScheduler): Omit<Fault, "subject">[] {
+  const stored = record.get("rule");
+  const rule = stored ? readRule(stored) : undefined;
+  if (!isEchoMQError(rule)) return [];
+  return [{ code: "repeat-rule", suffix: set, member: name, detail: bytesOf(`cannot be read: ${rule.message}`) }];
 }
 
 /** Checks that a non-expiring deduplication key belongs to an existing job. */

@@ -39,6 +39,7 @@ import {
   judgeKeyKind,
   judgeLimiter,
   judgeRepeat,
+  judgeRule,
   judgeSetting,
   judgeSize,
   judgeWake,
@@ -90,6 +91,8 @@ export interface InspectOptions extends AbortOptions {
   readonly strict?: boolean;
   /** Reads the children of waiting parents, also in other queues. Default true. */
   readonly children?: boolean;
+  /** Reports the schedulers whose rule this runtime cannot read. Default true. */
+  readonly rules?: boolean;
 }
 
 type ExaminationOptions = InspectOptions & { readonly mode: RepairMode; findingsMax: number; overdueMs: number };
@@ -173,8 +176,12 @@ export class Examination {
     for (let at = 0; at < names.length; at += SHOWN_AT_ONCE) {
       const some = names.slice(at, at + SHOWN_AT_ONCE);
       const shown = await this.inspector.showRepeats(set, some);
-      for (const [index, scheduler] of shown.entries())
-        await this.#take(judgeRepeat(set, some[index] ?? "", scheduler));
+      for (const [index, scheduler] of shown.entries()) {
+        const name = some[index] ?? "";
+        await this.#take(judgeRepeat(set, name, scheduler));
+        if (this.#options.rules !== false)
+          for (const fault of judgeRule(set, name, scheduler)) this.faults.add(fault, "left");
+      }
     }
   }
 

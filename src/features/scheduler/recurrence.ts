@@ -65,6 +65,17 @@ const SEGMENTS_MAX = 12_000;
 /** An upper bound on any zone's UTC offset, in ms. */
 const OFFSET_MS_MAX = 26 * 3_600_000;
 
+const RULE_TYPES = new Map(
+  Object.entries({
+    pattern: "string",
+    tz: "string",
+    every: "number",
+    offset: "number",
+    start: "number",
+    local: "number",
+  }),
+);
+
 /** Computes a rule's occurrences. */
 export class Recurrence {
   readonly rule: RecurrenceRule;
@@ -204,6 +215,10 @@ export function recurrenceOf(text: string): Recurrence {
   if (typeof rule !== "object" || rule === null) {
     throw new EchoMQError("invalid_schedule", "The scheduler's stored rule is not an object");
   }
+  const [wrong] =
+    Object.entries(rule).find(([name, value]) => typeof value !== (RULE_TYPES.get(name) ?? typeof value)) ?? [];
+  if (wrong !== undefined)
+    throw new EchoMQError("invalid_schedule", `The scheduler's stored rule has an invalid ${wrong}`);
   return new Recurrence(rule);
 }
 

@@ -1,10 +1,11 @@
 /** Reads schedulers from both sets: `cron`, and `repeat`, which holds the fixed-interval repeats of protocol 3. */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { ENDED_AT } from "../../protocol/shared-values.ts";
 import { cursorAfter, readScoredPage } from "../command/id-page.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
+import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import { type RepeatSet, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
 
 /** In lookup order, for a name that is in both. */
@@ -64,13 +65,26 @@ export async function readRecords(
 ): Promise<StoredScheduler[]> {
   const stored: StoredScheduler[] = [];
   for (let at = 0; at < names.length; at += RECORDS_AT_ONCE) {
-    const shown = await new Repeats(engine).show(queue, names.slice(at, at + RECORDS_AT_ONCE), set);
+    const shown = await show({ engine, queue }, set, names.slice(at, at + RECORDS_AT_ONCE));
     for (const [index, one] of shown.entries()) {
       if (one === undefined) continue;
       stored.push({ ...(set === "repeat" ? withRule(one) : one), set, name: names[at + index] ?? "" });
     }
   }
   return stored;
+}
+
+/** A record whose key has the wrong type is shown as empty, so that it hides no other. */
+async function show(place: QueuePlace, set: RepeatSet, names: Bytes[]): Promise<(ShownRepeat | undefined)[]> {
+  const { engine, queue } = place;
+  try {
+    return await new Repeats(engine).show(queue, names, set);
+  } catch (error) {
+    if (!isRejectedFor(error, "wrong_type")) throw error;
+    if (names.length > 1) return (await Promise.all(names.map((name) => show(place, set, [name])))).flat();
+    const score = await engine.command(["ZSCORE", new QueueKeys(queue).base + set, ...names]);
+    return [score === null ? undefined : { nextAtMs: Number(score), record: new Map([["rule", ""]]) }];
+  }
 }
 
 /** A protocol 3 repeat stores no rule: its interval counts from its next occurrence. */

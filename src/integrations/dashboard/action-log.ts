@@ -13,9 +13,9 @@ export interface DashboardAction {
   readonly input: Readonly<Record<string, unknown>>;
   /** `ok`, an error code, or `replayed` if the request had already been applied and was sent again. */
   readonly outcome: string;
-  /** Why it was refused, if the outcome is `state` or `forbidden`. */
+  /** Why it was refused or has failed. */
   readonly message?: string;
-  /** What a save, edit, cancellation or erasure had already changed when it failed. */
+  /** What a save, edit, cancellation, erasure or repair had already changed when it failed. */
   readonly applied?: string;
   /** The number of jobs that a bulk action changed. */
   readonly count: number | undefined;

@@ -15,10 +15,14 @@ import { shownJson } from "../../features/search/payload-match.ts";
 import { arrayOf, type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
 import type { DashboardOptions } from "./options.ts";
 
 /** The most characters of one value sent to the page. */
 const PREVIEW_MAX = 65_536;
+
+/** The most digits that `toPrecision` gives. */
+const PRECISION_MAX = 100;
 
 /** One token of valid JSON. The last string of a truncated text may lack its closing quote. */
 const TOKEN = /"(?:[^"\\]|\\.)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
@@ -79,16 +83,32 @@ export async function encodeText(
 }
 
 /**
- * Parses JSON text from a form, within the limits of the CLI and the HTTP API. @throws EchoMQError `invalid_payload`.
+ * Parses JSON text from a form, within the limits of the CLI and the HTTP API. A person has typed it, so every digit
+ * counts.
+ *
+ * @throws EchoMQError `invalid_payload`.
  */
 export function parseExactly(text: string): unknown {
   const exceeded = exceededJsonLimit(arrayOf(bytesOf(text)));
   if (exceeded !== undefined) throw new EchoMQError("invalid_payload", `The JSON ${exceeded}`);
+  let data: unknown;
   try {
-    return JSON.parse(text);
+    data = JSON.parse(text);
   } catch (cause) {
     throw new EchoMQError("invalid_payload", `The payload is not valid JSON: ${causeText(cause)}`);
   }
+  const rounded = tokensOf(text).find((token) => /^-?\d/.test(token) && isRounded(token));
+  if (rounded === undefined) return data;
+  const advice = `write it as a string, ${quote(rounded)}`;
+  throw new EchoMQError("invalid_payload", `The JSON has a number that would become ${Number(rounded)}: ${advice}`);
+}
+
+/** Other languages print more digits of a number than it needs, as in 0.10000000000000001, and lose nothing. */
+function isRounded(number: string): boolean {
+  const digitsOf = (text: string) => text.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
+  const digits = digitsOf(number);
+  const forms = [String(Number(number)), Number(number).toPrecision(Math.min(digits.length, PRECISION_MAX) || 1)];
+  return !forms.map(digitsOf).includes(digits);
 }
 
 function assertKept(loss: Loss | undefined): void {

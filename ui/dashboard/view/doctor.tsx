@@ -7,7 +7,6 @@ import { Action, FormDialog } from "../dialog.tsx";
 import { plural } from "../format.ts";
 import { Loaded } from "../parts.tsx";
 import { href, type Params } from "../route.ts";
-import { QueueMemory } from "./memory.tsx";
 
 type Report = Output<"doctor">;
 
@@ -23,7 +22,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
   async function repair(values: Params) {
     const after = await perform("repair", { queue, destroy: "destroy" in values ? destructive : [] });
     onRepair({ ...after, blockedCount });
-    return { ...after, done: after.isClean ? undefined : "The repair has finished, but problems remain." };
+    return after;
   }
   const form = (
     <FormDialog danger title={`Repair ${problems}?`} submit="Repair" done="The repair has finished." run={repair}>
@@ -81,7 +80,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
   );
 }
 
-function IntegrityCheck({ queue }: { queue: string }) {
+export function IntegrityCheck({ queue }: { queue: string }) {
   const [reading, setReading] = useState<Reading<Report>>();
   const show = (data: Report) => setReading({ data });
   function check() {
@@ -107,14 +106,5 @@ function IntegrityCheck({ queue }: { queue: string }) {
         </Empty>
       )}
     </Card>
-  );
-}
-
-export function Doctor({ queue, status }: { queue: string; status: Output<"queue"> }) {
-  return (
-    <>
-      <IntegrityCheck queue={queue} />
-      <QueueMemory queue={queue} memory={status.memory} />
-    </>
   );
 }

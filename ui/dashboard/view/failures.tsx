@@ -2,9 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { Card, Empty } from "../../component/surfaces.tsx";
+import { Entries } from "../../component/table.tsx";
 import { type Output, useRead } from "../api.ts";
 import { BulkDialog } from "../bulk-dialog.tsx";
-import { Action } from "../dialog.tsx";
+import { Action, Subject } from "../dialog.tsx";
 import { number, plural } from "../format.ts";
 import { Loaded, skewMs, Time } from "../parts.tsx";
 import { href } from "../route.ts";
@@ -38,7 +39,7 @@ function Entry({ group, kind, examined }: { group: Group; kind: Kind; examined: 
   const facts = [queue, names.join(", "), steps.length > 0 && `step ${steps.join(", ")}`];
   const filter = filterOf(group, kind);
   return (
-    <div class="entry row">
+    <div class="row">
       <div class={`tally ${kind === "blocked" ? "dead" : kind}`}>
         <b title={mayHaveMore ? "More jobs may have this cause. An action counts them all before it runs." : undefined}>
           {number(count) + (mayHaveMore ? "+" : "")}
@@ -95,10 +96,13 @@ function GroupCard(props: CardProps) {
   const unlisted = groups.reduce((left, { count }) => left - count, examined);
   return (
     <Card title={props.title} tools={<small>{coverageOf(props)}</small>}>
-      {groups.length === 0 && isWhole && props.empty}
-      {groups.map((group) => (
-        <Entry key={group.queue + group.cause} group={group} kind={kind} examined={examined} />
-      ))}
+      <Entries rows={groups} keyOf={({ queue, cause }) => queue + cause} empty={isWhole && props.empty}>
+        {(group) => (
+          <Subject name={`Queue ${group.queue}`}>
+            <Entry group={group} kind={kind} examined={examined} />
+          </Subject>
+        )}
+      </Entries>
       {groupCount > groups.length && (
         <p class="card-foot muted">
           {plural(groupCount - groups.length, "smaller group")} with {plural(unlisted, "job")} not shown

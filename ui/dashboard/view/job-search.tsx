@@ -2,7 +2,7 @@
 
 import { X } from "lucide-preact";
 import { useStore } from "../../component/store.ts";
-import { type Input, read, viewer } from "../api.ts";
+import { type Input, read, reload, viewer } from "../api.ts";
 import { Field, submitted } from "../dialog.tsx";
 import { dateTime, WAIT_KINDS, type WaitKind } from "../format.ts";
 import { go, href, hrefWith, isJobId, type Params } from "../route.ts";
@@ -95,11 +95,13 @@ async function search(event: Event, queue: string): Promise<void> {
   form.reset();
   select.selectedIndex = selectedIndex;
   const link = hrefWith(changesOf({ ...values, field, text }));
-  if (text === "") return go(link);
+  // The same search leads to the same address, which loads nothing by itself.
+  const show = (target: string) => (target === location.hash ? reload() : go(target));
+  if (text === "") return show(link);
   const isId = field === "id" || isJobId(text);
   const jobs =
     isId || selectedIndex > 0 ? [] : await read("findJob", { queue, id: text, reach: "memory" }).catch(() => []);
-  go(isId || jobs.length > 0 ? href("jobs", { queue, state: "all", id: text }) : link);
+  show(isId || jobs.length > 0 ? href("jobs", { queue, state: "all", id: text }) : link);
 }
 
 /** The text fields, without those whose values are redacted. */

@@ -1,15 +1,16 @@
 /** A queue's jobs by state, with search, selection and bulk actions. */
 
-import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { useStore } from "../../component/store.ts";
 import { Card, Empty } from "../../component/surfaces.tsx";
 import { type Column, Table } from "../../component/table.tsx";
-import { type Input, type Output, revision, useRead, viewer } from "../api.ts";
+import { type Input, type Output, revision, viewer } from "../api.ts";
 import { BulkTools } from "../bulk-tools.tsx";
-import { number, optionalDuration, SHOWN_STATES, type ShownState } from "../format.ts";
+import { duration, number, optionalDuration, SHOWN_STATES, type ShownState } from "../format.ts";
 import { JobLink, Loaded, Pager, Stat, StateBadge, Time } from "../parts.tsx";
 import { hrefWith, useView } from "../route.ts";
 import { JobWithId } from "../search-box.tsx";
+import { restMsAfter, useSearch } from "../use-search.ts";
 import { errorColumn, laneColumn, PhoneError } from "./job-columns.tsx";
 import { filterOf, JobSearch } from "./job-search.tsx";
 import { NotKeptNotice } from "./retention.tsx";
@@ -19,8 +20,8 @@ import { ANY_WAIT, WaitTabs } from "./wait-tabs.tsx";
 type Job = Output<"jobs">["jobs"][number];
 type Filter = Input<"jobs">;
 
-/** A search skips empty pages by itself until it has examined this many jobs. */
-const SCANNED_MAX = 100_000;
+/** A list that is refreshed less often than this says so. */
+const UNNOTICED_REST_MS = 10_000;
 
 const TIMES: Record<ShownState, [string, keyof Job & `${string}At`]> = {
   pending: ["Added", "createdAt"],
@@ -96,17 +97,17 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
   ];
 }
 
-function useSearch(filter: Filter, firstCursor: string | undefined) {
-  const [skipped, setSkipped] = useState({ cursor: firstCursor, scanned: 0 });
-  // Searching payloads transfers them, so it is not repeated on a timer.
-  const reading = useRead("jobs", { ...filter, cursor: skipped.cursor }, filter.payload ? 0 : undefined);
-  const page = reading.data;
-  const scanned = skipped.scanned + (page?.scanned ?? 0);
-  const continues = page?.jobs.length === 0 && page.cursor !== undefined && scanned < SCANNED_MAX;
-  useEffect(() => {
-    if (continues) setSkipped({ cursor: page.cursor, scanned });
-  }, [page]);
-  return { reading: continues ? {} : reading, scanned };
+/** Says that a search is going on, or that it is too long to repeat every few seconds. */
+function SearchNote({ page, isPart }: { page: Output<"jobs">; isPart?: boolean }) {
+  const restMs = restMsAfter(page);
+  if (!isPart && restMs <= UNNOTICED_REST_MS) return null;
+  return (
+    <p class="card-foot muted" role="status">
+      {isPart
+        ? `Searched ${number(page.scanned)} jobs…`
+        : `This long search is repeated every ${duration(restMs)}. Press Search to repeat it now.`}
+    </p>
+  );
 }
 
 /** While jobs are selected the rows stay fixed, so that nothing moves under the pointer. */
@@ -135,17 +136,17 @@ function useSelection(latest: readonly Job[]) {
 }
 
 function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: string; isFiltered: boolean }) {
-  const { reading, scanned } = useSearch(filter, cursor);
+  const reading = useSearch({ ...filter, cursor });
   const { jobs, ids, column } = useSelection(reading.data?.jobs ?? []);
   const { state } = filter;
   const canChange = !useStore(viewer).isReadOnly && jobs.length > 0;
   const selected = ids && jobs.filter(({ id }) => ids.includes(id));
   const tools = canChange && <BulkTools filter={filter} selected={selected} isFiltered={isFiltered} />;
-  // The search form has looked for this ID only in memory.
-  const mayBeId = filter.id ?? filter.payload;
+  // The search form looks for a custom ID only in memory, and only if no field was chosen.
+  const mayBeId = filter.id ?? filter.payload ?? filter.tag ?? filter.name ?? filter.error ?? filter.lane;
   const empty = isFiltered ? (
     <Empty title="No matching jobs">
-      Examined {number(scanned)}.{" "}
+      Examined {number(reading.data?.scanned ?? 0)}.{" "}
       {reading.data?.cursor ? "Go to the next page to keep searching." : "Try another state or fewer filters."}
       {mayBeId && (
         <span class="row links">
@@ -159,16 +160,17 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   const hasWorkflows = !["dead", "completed", "retrying"].includes(state ?? "") && jobs.some((job) => job.isWorkflow);
   const list = (
     <Card title={state ? SHOWN_STATES[state] : "All states"} tools={tools}>
-      <Loaded of={reading} label={scanned > 0 ? `Searched ${number(scanned)} jobs…` : undefined}>
+      <Loaded of={reading}>
         {(page) => (
           <>
             <Table
               rows={jobs}
               keyOf={({ id }) => id}
-              empty={empty}
+              empty={!reading.isPart && empty}
               columns={[canChange && column, ...columnsOf(filter, jobs)]}
             />
-            <Pager next={page.cursor} />
+            <SearchNote page={page} isPart={reading.isPart} />
+            {!reading.isPart && <Pager next={page.cursor} />}
           </>
         )}
       </Loaded>

@@ -11,15 +11,19 @@ import { href, useView } from "../route.ts";
 import { SearchBox } from "../search-box.tsx";
 import { useHistories } from "./history-notes.tsx";
 
-function Actions({ queue, id, isPaused, next: [nextAt], seen }: Output<"schedulers">["rows"][number]) {
+function Actions({ problem, queue, id, isPaused, next: [nextAt], seen }: Output<"schedulers">["rows"][number]) {
   const run = (change: Input<"changeScheduler">["change"]) => () =>
     perform("changeScheduler", { queue, id, change }, seen);
   return (
     <div class="row end wrap">
-      <Action run={run("run")} done="A job was added.">
-        Run now
-      </Action>
-      <PauseAction subject="scheduler" isPaused={isPaused} run={(change) => run(change)()} />
+      {problem === undefined && (
+        <>
+          <Action run={run("run")} done="A job was added.">
+            Run now
+          </Action>
+          <PauseAction subject="scheduler" isPaused={isPaused} run={(change) => run(change)()} />
+        </>
+      )}
       {!isPaused && nextAt !== undefined && (
         <Action
           opens={
@@ -63,6 +67,19 @@ function NextRuns({ next }: { next: number[] }) {
           <small>{dateTime(at)}</small>
         </div>
       ))}
+    </>
+  );
+}
+
+function Upcoming(row: Output<"schedulers">["rows"][number]) {
+  const { problem, isPaused } = row;
+  if (problem === undefined) return isPaused ? <Badge tone="pending">Paused</Badge> : <NextRuns {...row} />;
+  return (
+    <>
+      <Badge tone="bad">Unreadable</Badge>
+      <div>
+        <small class="lines">{problem}</small>
+      </div>
     </>
   );
 }
@@ -153,16 +170,13 @@ export function Schedulers({ queue }: { queue?: string }) {
                   ({ pattern, every, tz }) => (
                     <>
                       <code class="rule">
-                        {pattern ?? `every ${typeof every === "string" ? every : exactDuration(every ?? 0)}`}
+                        {pattern ?? (every && `every ${typeof every === "number" ? exactDuration(every) : every}`)}
                       </code>
                       <small class="clip">{tz}</small>
                     </>
                   ),
                 ],
-                [
-                  "Next runs, in your time zone",
-                  ({ next, isPaused }) => (isPaused ? <Badge tone="pending">Paused</Badge> : <NextRuns next={next} />),
-                ],
+                ["Next runs, in your time zone", (row) => <Upcoming {...row} />],
                 ["Last run", (row) => <LastRun {...row} hasHistory={recorded.includes(row.queue)} />, "wrap whole"],
                 [
                   "Runs",

@@ -5,6 +5,7 @@ import { isJobId } from "../../../features/deduplication/dedup-name.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import type { JobSummary } from "../../../features/search/job-summary.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { ifWrongType } from "../damaged-keys.ts";
 import { SHOWN_STATES, type ShownState, searchShown, shownCounts } from "../shown-states.ts";
 import { assertTagSearchable, endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
 import { lookUpJob, type QueuedJob } from "./find-job.ts";
@@ -75,7 +76,8 @@ export async function scanQueues<State extends ShownState, Row>(
     let next = start;
     do {
       if (rows.length >= PAGE_JOBS || budget <= 0) return { rows, cursor: JSON.stringify([state, name, next]) };
-      const page = await readPage({ queue, state, cursor: next, budget, select });
+      const page = await readPage({ queue, state, cursor: next, budget, select }).catch(ifWrongType);
+      if (page === undefined) break;
       budget -= Math.max(READ_COST, page.scanned);
       rows.push(...page.rows);
       next = page.cursor;

@@ -10,7 +10,8 @@ import { whileUnchanged } from "../job-condition.ts";
 import { cancelFacts, describeJob, payloadFacts, readJobFacts, stepFacts } from "../job-facts.ts";
 import { readAnywhere } from "../past-jobs.ts";
 import { assertUnredacted, type Basis, type Services } from "./endpoint.ts";
-import { schedulerFacts } from "./schedulers.ts";
+import { readContent } from "./job-details.ts";
+import { nextRuns, schedulerFacts } from "./schedulers.ts";
 
 /** What every action on a job depends on. */
 const UNTOUCHED = ["phase", "retries", "cancelled"];
@@ -55,6 +56,24 @@ async function readNamed(
   return { ...facts, ...(isCancel ? cancelFacts(forecastCancel(journal, state)) : stepFacts(journal)) };
 }
 
+/** An action that runs a job also depends on its payload, if its page has shown one. */
+function withShownPayload<Input extends { id: string }>(
+  basis: Basis<Input>,
+  runsJob: (input: Input) => boolean = () => true,
+): Basis<Input> {
+  return {
+    ...basis,
+    describe: (name, values) =>
+      name.startsWith("shown:") ? "The payload has been changed since it was shown." : describeJob(name, values),
+    async read(queue, input, services) {
+      const { id } = input;
+      const facts = await basis.read(queue, input, services);
+      if (!runsJob(input) || services.seen?.[`shown:${id}`] === undefined) return facts;
+      return { ...facts, ...(await readContent(services, queue.name, { id, field: "payload" })).shown };
+    },
+  };
+}
+
 /**
  * Compares a retry with history if its page showed a past job. One that showed the job in memory is refused once that
  * is gone, so that it cannot bring back what a colleague has removed.
@@ -76,6 +95,7 @@ function alsoFromHistory<Input extends { queue: string; id: string; force?: bool
 }
 
 const RETRIES: readonly string[] = ["retry", "rerun", "retryCleanUp"];
+const STOPS: readonly string[] = ["cancel", "forceCancel", "remove"];
 
 const BY_CHANGE: Readonly<Record<string, string[]>> = {
   promote: ["runs"],
@@ -91,7 +111,10 @@ interface Step {
 
 export const ON_JOB = {
   change: alsoFromHistory(
-    ofJob<{ queue: string; id: string; change: string }>(({ change }) => BY_CHANGE[change] ?? []),
+    withShownPayload(
+      ofJob<{ queue: string; id: string; change: string }>(({ change }) => BY_CHANGE[change] ?? []),
+      ({ change }) => !STOPS.includes(change),
+    ),
     ({ change }) => RETRIES.includes(change),
   ),
   edit: ofJob(() => ["hasSteps", "payload"]),
@@ -100,7 +123,7 @@ export const ON_JOB = {
   endSleep: ofJob(() => []),
   completeStep: ofJob<Step>(({ step }) => [`step:${step}`]),
   completeUndo: ofJob<Step>(({ step }) => [`step:${internalName("undo", step)}`]),
-  retry: alsoFromHistory(ofJob<{ queue: string; id: string }>(() => [])),
+  retry: alsoFromHistory(withShownPayload(ofJob<{ queue: string; id: string }>(() => []))),
 };
 
 const describePause = (subject: string, now: string): string =>
@@ -135,7 +158,7 @@ export const ON_SCHEDULER: Basis<{ id: string; change: string }> = {
   async read(queue, { id, change }) {
     const found = await queue.getJobScheduler(id);
     if (found === undefined) return {};
-    const { next, ...others } = schedulerFacts(found.info, (await found.preview(1))[0]?.getTime());
+    const { next, ...others } = schedulerFacts(found.info, (await nextRuns(found)).runs[0]);
     return change === "skip" ? { ...others, next } : others;
   },
 };

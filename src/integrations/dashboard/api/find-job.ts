@@ -6,6 +6,7 @@ import { readEach } from "../../../features/command/job-place.ts";
 import { isJobId } from "../../../features/deduplication/dedup-name.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
+import { ifWrongType } from "../damaged-keys.ts";
 import type { ShownJob } from "../text-redactor.ts";
 import { endpoint, type InputOf, OPTIONAL_TEXT, type Services, TEXT } from "./endpoint.ts";
 import { readLastEnding } from "./history.ts";
@@ -34,7 +35,9 @@ export async function lookUpJob(
   const inHistory = async (name: string) =>
     (await readLastEnding(services, await directory.get(name), id)).map((job) => ({ ...job, queue: name }));
   const names = await namesOf(services, only);
-  const live = (await readEach(names, inMemory).catch(ignoreInvalidId))?.flat();
+  const live = (
+    await readEach(names, async (name) => (await inMemory(name).catch(ifWrongType)) ?? []).catch(ignoreInvalidId)
+  )?.flat();
   if (live === undefined || reach !== undefined || (isJobId(id) && live.length > 0)) return live ?? [];
   const others = names.filter((name) => !live.some(({ queue }) => queue === name));
   const past = await readEach(others, inHistory).catch((error: unknown) => {

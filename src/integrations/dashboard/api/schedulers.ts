@@ -6,6 +6,7 @@ import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import type { JobScheduler } from "../../../features/scheduler/job-scheduler.ts";
 import { containsText } from "../../../features/search/job-filter.ts";
 import { readLastJob, skipText } from "../../../features/search/scheduler-activity.ts";
+import { isEchoMQError } from "../../../protocol/errors.ts";
 import { digest } from "../facts.ts";
 import { parsePlace } from "./all-queues.ts";
 import {
@@ -88,10 +89,20 @@ export function schedulerFacts({ name, every, pattern, tz, isPaused }: JobSchedu
   return { schedule: digest([name, every, pattern, tz]), scheduler: String(isPaused), next: String(nextAt ?? "") };
 }
 
+/** A scheduler whose rule cannot be read has a `problem` instead of runs, and can still be removed. */
+export async function nextRuns(scheduler: JobScheduler): Promise<{ runs: number[]; problem?: string }> {
+  try {
+    return { runs: (await scheduler.preview(3)).map((date) => date.getTime()) };
+  } catch (error) {
+    if (isEchoMQError(error) && error.code.startsWith("invalid_")) return { runs: [], problem: error.message };
+    throw error;
+  }
+}
+
 /** Omits the job template's payload, which may need redaction. */
 async function rowOf({ engine, redactor }: Services, queue: string, scheduler: JobScheduler) {
   const { id, name, every, pattern, tz, isPaused, fired, lastJobId, lastSlotAt, skipped } = scheduler.info;
-  const next = (await scheduler.preview(3)).map((date) => date.getTime());
+  const { runs: next, problem } = await nextRuns(scheduler);
   const lastJob = await readLastJob(engine, queue, scheduler.info);
   return {
     queue,
@@ -105,6 +116,7 @@ async function rowOf({ engine, redactor }: Services, queue: string, scheduler: J
     lastJobId,
     lastAt: lastSlotAt?.getTime(),
     lastJob: lastJob && redactor.summary(lastJob),
+    problem,
     skipped: skipped.count,
     skippedAt: skipped.lastAt?.getTime(),
     skipReason: skipText(scheduler.info),

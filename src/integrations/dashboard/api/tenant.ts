@@ -11,7 +11,7 @@ import { showsHistory } from "../past-jobs.ts";
 import { COUNTED_QUEUES_MAX, isLanePaused, pauseFacts, shownQueues, TENANT, tenantIn } from "../tenant-scope.ts";
 import { BUDGET, PAGE_JOBS, parsePlace, READ_COST } from "./all-queues.ts";
 import { endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
-import { shownReasons } from "./job-details.ts";
+import { explainUnlessDamaged, shownReasons } from "./job-details.ts";
 
 type Group = "waiting" | "running" | "stuck" | "finished";
 
@@ -157,8 +157,8 @@ function isIn(list: List, job: JobSummary): boolean {
 
 /** Adds why an unfinished job is in its state, in the words of its own page. */
 async function shownJob(services: Services, queue: QueueCore, job: JobSummary) {
-  const explanation = isUnfinished(job.state) ? await queue.explain(job.id) : undefined;
+  const explanation = isUnfinished(job.state) ? await explainUnlessDamaged(queue, job.id) : undefined;
   const { reasons = [], pauses = [] } = explanation ? await shownReasons(explanation, queue.name, services) : {};
-  const reason = [...reasons, ...pauses].map(({ text }) => text).join(" ");
+  const reason = explanation?.damage ?? [...reasons, ...pauses].map(({ text }) => text).join(" ");
   return { ...services.redactor.summary(job), queue: queue.name, reason };
 }

@@ -5,6 +5,7 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { DashboardAction } from "../action-log.ts";
 import type { Endpoint, Services } from "../api/endpoint.ts";
 import { applyOnce, type Intent } from "../apply-once.ts";
+import { asDamage } from "../damaged-keys.ts";
 import type { Viewer } from "./guard.ts";
 import { assertReachable } from "./reachable.ts";
 
@@ -20,8 +21,8 @@ const BODY = v.pipe(
   }),
 );
 
-/** The messages of other errors can quote a payload. */
-const RECORDED_CODES: readonly string[] = ["state", "forbidden"];
+/** The errors of a payload's schema, and of the options that a definition derives from it, can quote it. */
+const PAYLOAD_REFUSED = "The payload was not accepted. The details can quote it, so they are not recorded.";
 
 /** One request. */
 interface ActionRequest {
@@ -48,7 +49,7 @@ export async function handleAction(services: Services, request: ActionRequest): 
     await services.log.record({ ...entry, ...outcomeOf(reply ?? {}) });
     return reply ?? {};
   } catch (error) {
-    await services.log.record({ ...entry, ...failureOf(error) });
+    await services.log.record({ ...entry, ...failureOf(asDamage(error), input) });
     throw error;
   } finally {
     const queue = input["queue"] as string | undefined;
@@ -72,13 +73,14 @@ function outcomeOf({ count, isReplay, incomplete }: Recorded): Pick<DashboardAct
   return incomplete ? { outcome: incomplete.code, applied: incomplete.applied, count } : { outcome: "ok", count };
 }
 
-function failureOf(error: unknown): Pick<DashboardAction, "outcome" | "message" | "applied"> {
+function failureOf(error: unknown, input: object): Pick<DashboardAction, "outcome" | "message" | "applied"> {
   if (!isEchoMQError(error)) return { outcome: "internal" };
   const { code, message, details } = error;
-  const { applied } = details;
+  const { applied, option } = details;
+  const mayQuote = "payload" in input && code.startsWith("invalid_") && !(String(option) in input);
   return {
     outcome: code,
-    ...(RECORDED_CODES.includes(code) && { message }),
+    message: mayQuote || code === "invalid_payload" ? PAYLOAD_REFUSED : message,
     ...(typeof applied === "string" && { applied }),
   };
 }

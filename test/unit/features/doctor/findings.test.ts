@@ -135,6 +135,10 @@ it.each([
   ["repeat-place repeat(s) has no next occurrence", "HSET repeat:s template p"],
   ["repeat-place cron(s) has an invalid next occurrence: 1.5", "HSET cron:s template p; ZADD cron 1.5 s"],
   ["repeat-place cron(s) has no record", "ZADD cron 5 s"],
+  [
+    "repeat-rule cron(s) cannot be read: The scheduler's stored rule has an invalid every",
+    'HSET cron:s template p rule {"every":"x"}; ZADD cron 5 s',
+  ],
   [`dedup-holder de:d(${A}) belongs to job ${A}, which no longer exists`, `SET de:d ${A}`],
 ])("reports %s", async (finding, commands) => {
   expect(await findingsOf(commands)).toEqual([finding]);

@@ -13,10 +13,11 @@ describe("damage is found and repaired on the embedded engine", () => {
     await expectRecovery(new Patient(engine, "q"), damage);
   });
 
-  it("the damage cases cover every finding code that does not need an idle queue", () => {
+  it("the damage cases cover every finding code that has a repair and needs no idle queue", () => {
     const seeded = new Set(DAMAGE.map(({ code }) => code));
     expect(Object.keys(FINDINGS).filter((code) => !seeded.has(code as (typeof DAMAGE)[number]["code"]))).toEqual([
       "wake-idle",
+      "repeat-rule",
     ]);
   });
 });

@@ -43,3 +43,15 @@ it("reads an encoded payload only with its codec, and rejects to round a number"
   expect(await previewOf(stored, plain, false)).toMatchObject({ kind: "unreadable" });
   await expect(encodeText("9007199254740993", codec)).rejects.toMatchObject({ code: "invalid_payload" });
 });
+
+it.each(["1.234567890123456789e18", "99999999999999.99", "-99999999999999.99", "-9007199254740993", "1e-400"])(
+  "rejects %s, which would be rounded, and suggests it as a string",
+  async (number) => {
+    await expect(encodeText(`{"a":[${number}]}`, plain)).rejects.toThrow(`write it as a string, "${number}"`);
+  },
+);
+
+it.each(["0", "-0.0", "19.990", "1E+21", "0.10000000000000001", "5e-324", '"99999999999999.99"'])(
+  "accepts %s, which loses no digit",
+  async (number) => expect(await encodeText(number, plain)).toBe(number),
+);

@@ -48,12 +48,12 @@ describe("a preview", () => {
   it.each([
     ["[9007199254740992]", true],
     ['"9007199254740993"', true],
-    ["0.12345678901234567890", true],
+    ["0.12345678901234567890", false],
     ["1234567890123456.50", true],
     ["[1,-9007199254740993]", false],
-  ])("of %s can be parsed without rounding a whole number: %s", (text, isExact) => {
+  ])("of %s can be parsed without rounding: %s", (text, isExact) => {
     if (isExact) expect(parseExactly(text)).toEqual(JSON.parse(text));
-    else expect(() => parseExactly(text)).toThrow('write it as a string, "9007199254740993"');
+    else expect(() => parseExactly(text)).toThrow(`write it as a string, "${/-?[\d.]{16,}/.exec(text)![0]}"`);
   });
 });
 
