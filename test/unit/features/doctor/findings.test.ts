@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { PRIORITY_MAX } from "../../../../src/core/support/defaults.ts";
 import { inspectOptions } from "../../../../src/features/admin/doctor-options.ts";
-import { inspectQueue } from "../../../../src/features/doctor/doctor.ts";
+import { assertClean, inspectQueue } from "../../../../src/features/doctor/doctor.ts";
 import type { InspectOptions } from "../../../../src/features/doctor/examination.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { PARKED_AT } from "../../../../src/protocol/shared-values.ts";
@@ -31,7 +31,7 @@ async function setup(commands: string) {
     const [name = "", suffix = "", ...rest] = command.trim().split(" ");
     await patient.run(name, suffix, ...rest.map((word) => (word === '""' ? "" : word)));
   }
-  return { patient, inspect: (options?: InspectOptions) => inspectQueue(engine, "q", options) };
+  return { engine, patient, inspect: (options?: InspectOptions) => inspectQueue(engine, "q", options) };
 }
 
 async function findingsOf(commands: string, options?: InspectOptions): Promise<string[]> {
@@ -142,6 +142,12 @@ it.each([
   [`dedup-holder de:d(${A}) belongs to job ${A}, which no longer exists`, `SET de:d ${A}`],
 ])("reports %s", async (finding, commands) => {
   expect(await findingsOf(commands)).toEqual([finding]);
+});
+
+it("lets a queue be exported or imported although this runtime cannot read a scheduler's rule", async () => {
+  const { engine } = await setup('HSET cron:s template p rule {"every":1000,"tz":"Mars/Base"}; ZADD cron 5 s');
+  expect((await inspectQueue(engine, "q")).counts).toEqual({ "repeat-rule": 1 });
+  expect(await assertClean(engine, "q", { repair: false, message: (found) => found })).toBe(0);
 });
 
 describe("wake-up signals", () => {
