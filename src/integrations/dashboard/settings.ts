@@ -6,21 +6,21 @@
  */
 
 import { durationText } from "../../core/support/duration-text.ts";
-import type { RateLimitAlgorithm } from "../../core/support/rate.ts";
 import type { Retention } from "../../features/command/retention-policy.ts";
 import type { LaneStatus } from "../../features/lane/lane-status.ts";
 import type { Fairness } from "../../features/rate-limit/lane-defaults.ts";
 import type { QueueLimits } from "../../features/rate-limit/limits.ts";
 
-export const ALGORITHMS = { window: "Rolling window", sliding: "Rolling window (sliding)", bucket: "Token bucket" };
+export const ALGORITHMS = { window: "Rolling window", bucket: "Token bucket" };
 export const ORDERS = { false: "In any order", true: "One at a time, in order" };
+export const ON_DEAD = { hold: "Hold the lane", continue: "Start the next job" };
 export const FAIRNESS = { jobs: "Job starts", slots: "Running slots" };
 
 /** A rate limit, with every field in its JSON. */
 export interface RateSetting {
   readonly max: number;
   readonly duration: string;
-  readonly algorithm: RateLimitAlgorithm;
+  readonly algorithm: keyof typeof ALGORITHMS;
   readonly burst?: number;
 }
 
@@ -36,6 +36,7 @@ export interface QueueSettings extends Limits {
 
 export interface DefaultSettings extends Limits {
   readonly ordered: boolean;
+  readonly onDead: keyof typeof ON_DEAD;
 }
 
 export interface LimitSettings extends QueueSettings {
@@ -58,10 +59,11 @@ export type SettingTexts = Record<string, string>;
 
 type Value = string | number | RateSetting | null | false | undefined;
 
-/** Copies a rate that the library has read. It gives some periods as text, such as `"50ms"`. */
+/** Copies a rate that the library has read. It gives some periods as text, such as `"50ms"`. `sliding` is `window`. */
 export function rateSetting(rate: QueueLimits["rate"]): RateSetting | null {
   if (rate === undefined) return null;
-  const { max, duration, algorithm = "window", burst } = rate;
+  const { max, duration, burst } = rate;
+  const algorithm = rate.algorithm === "bucket" ? "bucket" : "window";
   const period = durationText(Number.parseInt(String(duration), 10));
   return { max, duration: period, algorithm, ...(burst !== undefined && { burst }) };
 }
@@ -75,7 +77,7 @@ export function limitSettings({ lanes = {}, names, fairness = "jobs", ...limits 
   return {
     ...common(limits),
     fairness,
-    lanes: { ...common(lanes), ordered: lanes.ordered === true },
+    lanes: { ...common(lanes), ordered: lanes.ordered === true, onDead: lanes.onDead ?? "hold" },
     names: Object.entries(names).map(([name, rate]) => ({ name, rate: rateSetting(rate) })),
   };
 }
@@ -99,7 +101,7 @@ export function retentionSettings(retention: Retention | undefined): RetentionSe
 }
 
 export function algorithmText({ max, algorithm, burst = max }: RateSetting): string {
-  return ALGORITHMS[algorithm].toLowerCase() + (algorithm === "bucket" ? ` of ${settingText(burst)}` : "");
+  return (algorithm === "bucket" ? `${ALGORITHMS.bucket} of ${settingText(burst)}` : ALGORITHMS.window).toLowerCase();
 }
 
 export function rateText(rate: RateSetting): string {
@@ -119,6 +121,7 @@ export function limitTexts(
     "Default backlog cap": lanes.maxWaiting,
     "Default rate limit": lanes.rate,
     "Default order": orderText(lanes.ordered),
+    "Rule for a dead job": lanes.onDead && `to ${ON_DEAD[lanes.onDead].toLowerCase()}`,
     ...Object.fromEntries(names.map(({ name, rate }) => [`Rate limit of ${JSON.stringify(name)}`, rate])),
   });
 }

@@ -25,12 +25,16 @@ export function RetentionForm({ status }: { status: Status }) {
   const { name: queue, retention } = status;
   // Jobs keep completing while the dialog is open.
   const { completed } = (useRead("queue", { queue }).data ?? status).counts;
-  const [initial] = useState(retention.count === "all" ? "" : retention.count || Math.max(SUGGESTED_COUNT, completed));
+  const [initial] = useState(
+    retention.count === "all" ? "" : (retention.count ?? Math.max(SUGGESTED_COUNT, completed)),
+  );
   const [kept, setKept] = useState(Number(initial));
+  const [isRemoved, setIsRemoved] = useState(false);
   // With 0, workers delete each job as it completes and leave the stored ones alone.
-  const excess = kept > 0 ? Math.max(0, completed - kept) : 0;
+  const excess = kept > 0 && !isRemoved ? Math.max(0, completed - kept) : 0;
   function run({ count, age }: Params) {
-    const entered = { count: count === undefined ? ("all" as const) : Number(count), age: age ?? null };
+    const wanted = count === undefined ? ("all" as const) : Number(count);
+    const entered = { count: isRemoved ? null : wanted, age: age ?? null };
     return perform("keepCompleted", { queue, ...changedFields(retention, entered) }, retentionTexts(retention));
   }
   return (
@@ -38,13 +42,18 @@ export function RetentionForm({ status }: { status: Status }) {
       title="Keep completed jobs"
       danger={excess > 0}
       submit={excess > 0 ? `Save and delete ${plural(excess, "job")}` : "Save"}
-      done="The default was saved. A definition, job or worker that sets removeOnComplete overrides it."
+      done={
+        isRemoved
+          ? "The default was removed."
+          : "The default was saved. A definition, job or worker that sets removeOnComplete overrides it."
+      }
       run={run}
     >
       <p class="full muted">
-        Keeping jobs uses memory and lowers peak throughput. Jobs beyond the number are deleted as new ones complete,
-        and those over the age right away. This has no effect where a definition, job or worker sets{" "}
-        <code>removeOnComplete</code>.
+        Keeping jobs uses memory and lowers peak throughput. Jobs beyond the number are deleted as new ones complete. A
+        new age also applies to the jobs that this default already keeps, and running workers delete the older ones.
+        With 0, or without a default, stored jobs keep the age that they had. This has no effect where a definition, job
+        or worker sets <code>removeOnComplete</code>.
       </p>
       <HistoryKeeps queue={queue} />
       <p class="full muted">Kept now: {keptText(retention).toLowerCase()}.</p>
@@ -54,9 +63,22 @@ export function RetentionForm({ status }: { status: Status }) {
         type="number"
         initial={initial}
         placeholder="All"
+        disabled={isRemoved}
         onInput={({ currentTarget: { value } }) => setKept(Number(value))}
       />
-      <Field label="Maximum age" name="age" initial={retention.age ?? ""} placeholder="No limit, or for example 7d" />
+      <Field
+        label="Maximum age"
+        name="age"
+        initial={retention.age ?? ""}
+        placeholder="No limit, or for example 7d"
+        disabled={isRemoved}
+      />
+      {retention.count !== null && (
+        <label class="full choice">
+          <input type="checkbox" checked={isRemoved} onChange={() => setIsRemoved(!isRemoved)} />
+          Remove this default
+        </label>
+      )}
     </FormDialog>
   );
 }

@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX } from "../../../core/support/defaults.ts";
 import { type DurationInput, durationMs } from "../../../core/support/duration.ts";
 import { durationText } from "../../../core/support/duration-text.ts";
-import { RATE_LIMIT_ALGORITHMS, type Rate, rateArguments } from "../../../core/support/rate.ts";
+import { type Rate, rateArguments } from "../../../core/support/rate.ts";
 import type { Retention } from "../../../features/command/retention-policy.ts";
 import type { Lane } from "../../../features/lane/lane.ts";
 import type { LaneStatus } from "../../../features/lane/lane-status.ts";
@@ -38,7 +38,7 @@ const RATE = v.nullable(
   v.strictObject({
     max: COUNT,
     duration: PERIOD,
-    algorithm: v.picklist(RATE_LIMIT_ALGORITHMS),
+    algorithm: v.picklist(["window", "bucket"]),
     burst: v.exactOptional(COUNT),
   }),
 );
@@ -54,7 +54,13 @@ export const setLimits = settingsEndpoint(
   {
     ...LIMITS,
     fairness: v.exactOptional(v.picklist(["jobs", "slots"])),
-    lanes: v.exactOptional(v.strictObject({ ...LIMITS, ordered: v.exactOptional(v.boolean()) })),
+    lanes: v.exactOptional(
+      v.strictObject({
+        ...LIMITS,
+        ordered: v.exactOptional(v.boolean()),
+        onDead: v.exactOptional(v.picklist(["hold", "continue"])),
+      }),
+    ),
     names: v.exactOptional(v.pipe(v.array(v.strictObject({ name: TEXT, rate: RATE })), v.maxLength(2))),
   },
   {
@@ -118,10 +124,10 @@ async function writeLane(lane: Lane, change: Partial<LaneSettings>, { own }: Lan
   if (weight !== undefined) await lane.weight(weight === 1 ? null : weight);
 }
 
-/** Sets how many completed jobs the queue keeps, and for how long. */
+/** Sets how many completed jobs the queue keeps, and for how long. A `count` of `null` removes the setting. */
 export const keepCompleted = settingsEndpoint(
   {
-    count: v.exactOptional(v.lazy((count) => (count === "all" ? v.literal("all") : WHOLE))),
+    count: v.exactOptional(v.lazy((count) => (count === "all" ? v.literal("all") : v.nullable(WHOLE)))),
     age: v.exactOptional(v.nullable(PERIOD)),
   },
   {
@@ -129,6 +135,11 @@ export const keepCompleted = settingsEndpoint(
     wanted: retentionTexts,
     read: async (core) => retentionTexts(await readRetention(core)),
     async write(core, change) {
+      if (change.count === null) {
+        if (change.age) throw new EchoMQError("invalid_option", "A maximum age needs a number of jobs, or all.");
+        await core.setRetention({ removeOnComplete: null });
+        return [];
+      }
       const { count, age } = { ...(await readRetention(core)), ...change };
       const limits = { ...(typeof count === "number" && { count }), ...(age !== null && { age }) };
       await core.setRetention({ removeOnComplete: Object.keys(limits).length > 0 && (limits as Retention) });

@@ -133,17 +133,56 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's forms", whyNoChromi
     await field("name").fill("sms ");
     expect(await field("max").evaluate((input: HTMLInputElement) => input.validity.valueMissing)).toBe(true);
     await field("max").fill("9");
-    await field("algorithm").selectOption("sliding");
+    expect(await field("algorithm").locator("option").allTextContents()).toEqual(["Rolling window", "Token bucket"]);
+    await field("algorithm").selectOption("bucket");
     await submit("Save");
     await page.locator(".entry", { hasText: "sms" }).getByRole("button", { name: "Edit" }).click();
     await submit("Save", { name: "text" });
     await stage("name-moved", 'Rate limit of "sms" is not set.');
-    expect((await queue.limits()).names).toEqual({ text: expect.objectContaining({ max: 9, algorithm: "sliding" }) });
+    expect((await queue.limits()).names).toEqual({ text: expect.objectContaining({ max: 9, algorithm: "bucket" }) });
 
     await open("lanes", { lane: "Acme " });
     await see("No pending jobs or settings");
     await press("Pause lane");
     await stage("lane-unknown", "check its name");
+  });
+
+  it("ask before they replace a name's limit, and set the rule for a dead job", async () => {
+    const { page, open, press, submit, see, stage, field, queue } = await setup();
+    await queue.add("send", {});
+    await queue.setLimits({ names: { sms: BUCKET, mail: { max: 5, duration: "1s" } } });
+    await open("lanes");
+    await page.locator(".entry", { hasText: "mail" }).getByRole("button", { name: "Edit" }).click();
+    await field("name").fill("sms ");
+    await stage("name-replaced", "Replace the limit that sms already has: 30 per 1h");
+    expect(await field("replaces").evaluate((input: HTMLInputElement) => input.form?.checkValidity())).toBe(false);
+    await field("replaces").check();
+    await submit("Save");
+    expect((await queue.limits()).names).toEqual({ sms: expect.objectContaining({ max: 5 }) });
+
+    await press("Edit defaults");
+    await field("onDead").selectOption("continue");
+    await stage("on-dead", "will start their next jobs too");
+    await submit("Save");
+    await see("Rule for a dead job is to start the next job.");
+    expect((await queue.limits()).lanes).toEqual({ onDead: "continue" });
+  });
+
+  it("keep a retention of 0 when only its age changes, and remove it", async () => {
+    const { page, open, press, submit, see, stage, queue } = await setup();
+    await queue.add("send", {});
+    await queue.setRetention({ removeOnComplete: 0 });
+    await open("lanes");
+    await press("Retention");
+    await submit("Save", { age: "1d" });
+    expect(await queue.retention()).toEqual({ removeOnComplete: { count: 0, age: "1d" } });
+    await page.reload();
+    await press("Retention");
+    await page.getByLabel("Remove this default").check();
+    await stage("retention-removed");
+    await submit("Save");
+    await see("The default was removed.");
+    expect(await queue.retention()).toEqual({ removeOnComplete: undefined });
   });
 
   it("say how far a bulk action got, and go on from there", async () => {

@@ -23,7 +23,7 @@ describe("a rate", () => {
     await queue.lane("a").rate({ max: 2, duration: "50ms", algorithm: "sliding" });
     const { limits } = await get("queue");
     expect([limits.rate, limits.lanes.rate, limits.names]).toEqual([BUCKET, BUCKET, [{ name: "sms", rate: BUCKET }]]);
-    const rate = { max: 2, duration: "50ms", algorithm: "sliding" };
+    const rate = { max: 2, duration: "50ms", algorithm: "window" };
     expect((await get("lanes", { lane: "a" })).lanes).toMatchObject([{ rate, settings: { rate } }]);
   });
 
@@ -73,6 +73,26 @@ describe("a save", () => {
   });
 
   it.each([
+    [{ count: 0 }, { age: "1d" }, { count: 0, age: "1d" }],
+    [{ count: 5, age: "1d" }, { count: null }, undefined],
+  ])("of the retention %j and then %j stores %j", async (first, second, removeOnComplete) => {
+    const { post, queue } = setup();
+    await post("keepCompleted", first);
+    expect(await post("keepCompleted", second)).not.toHaveProperty("done");
+    expect(await queue.retention()).toEqual({ removeOnComplete });
+  });
+
+  it("sets what an ordered lane does after a death", async () => {
+    const { post, queue } = setup();
+    expect(await post("setLimits", { lanes: { onDead: "continue" } })).toEqual({
+      notice: "Rule for a dead job is to start the next job.",
+    });
+    expect((await queue.limits()).lanes).toEqual({ onDead: "continue" });
+    await post("setLimits", { lanes: { onDead: "hold" } });
+    expect((await queue.limits()).lanes).toBeUndefined();
+  });
+
+  it.each([
     ["setLimits", { lanes: {}, names: [] }],
     ["setLane", { lane: "a" }],
     ["keepCompleted", {}],
@@ -91,6 +111,7 @@ describe("a save", () => {
     ["setLane", { lane: "a", concurrency: 2, weight: 2_000_000 }],
     ["setLane", { lane: "a", concurrency: 2, isOrdered: true }],
     ["keepCompleted", { count: 5, age: "0" }],
+    ["keepCompleted", { count: null, age: "1d" }],
   ])("with one invalid setting stores none: %s %j", async (action, input) => {
     const { post, queue } = setup();
     const read = () => Promise.all([queue.limits(), queue.lane("a").status(), queue.retention()]);
