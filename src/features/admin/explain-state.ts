@@ -2,12 +2,12 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { isName } from "../../core/support/option-check.ts";
-import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
-import { backoffKey, haltsKey, laneKey, restKey, ringKey } from "../../transition/store/keys.ts";
+import { haltsKey, restKey, ringKey } from "../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
-import { type JobPlace, readFields } from "../command/job-place.ts";
+import type { JobPlace } from "../command/job-place.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { ExplainReply } from "../command/reply/read/explain.generated.ts";
@@ -17,6 +17,7 @@ import type { ParentName } from "../flow/read/flow-parents.ts";
 import type { DeathReason } from "../job/death-cause.ts";
 import { isEnding, readMarks } from "../job/job-marks.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
+import { type LaneStop, readLaneStop } from "../lane/lane-stop.ts";
 import type { StoredTexts } from "../payload/stored-texts.ts";
 import { laneHolderSearch } from "./lane-holder.ts";
 import type { RegistrySource } from "./worker-registry.ts";
@@ -62,9 +63,6 @@ export interface LaneState {
   /** What holds its next job in place. */
   readonly stop?: LaneStop | undefined;
 }
-
-/** What holds a lane's next job: a halt, or the rate of that job's name until a server time. */
-type LaneStop = { readonly cause: "halt" } | { readonly cause: "rate"; readonly name: string; readonly until: number };
 
 /** The children that a parent is waiting for. */
 interface WaitState {
@@ -208,24 +206,4 @@ async function readIsHalted(engine: Engine, job: JobPlace, now: number): Promise
     const [, lane, tag = ""] = bytesReply(halt).split("\0");
     return (lane === "" || lane === marks.group) && (tag === "" || tags.includes(tag));
   });
-}
-
-/** Returns why the last claim stopped at a lane's next job, if it did (transition/store/limits/). */
-async function readLaneStop(
-  engine: Engine,
-  { base, queue }: QueueKeys,
-  { lane, rateLimitedMs }: LaneStatus,
-  now: number,
-): Promise<LaneStop | undefined> {
-  const cause = rateLimitedMs === 0 ? null : await engine.command(["ZSCORE", backoffKey(base), bytesOf(lane)]);
-  if (cause === null || Number(cause) > 0) return undefined;
-  if (Number(cause) === 0) return { cause: "halt" };
-  const [next] = listOf(await engine.command(["ZRANGE", laneKey(base, bytesOf(lane)), "0", "0"]));
-  if (next === undefined) return undefined;
-  const [name] = await readFields(engine, { id: bytesReply(next), queueName: queue }, "name");
-  return {
-    cause: "rate",
-    name: name === undefined ? NAME_DEFAULT : textOf(name),
-    until: Math.max(now, -Number(cause)),
-  };
 }

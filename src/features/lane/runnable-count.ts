@@ -109,7 +109,7 @@ async function readDueJobs(engine: Engine, keys: QueueKeys, now: string): Promis
 
 /** Returns how many of a lane's due jobs could start beside its runnable ones. */
 function countStartable({ heldBy, limit = Infinity, active, rate, runnable }: LaneStatus, due: number): number {
-  if (heldBy === "paused" || heldBy === "backoff" || heldBy === "rate") return 0;
+  if (heldBy === "paused" || heldBy === "backoff" || heldBy === "rate" || heldBy === "halt") return 0;
   // A due job may itself be what blocks its lane.
   const room = Math.min(Math.max(1, limit - active), rate?.burst ?? rate?.max ?? Infinity);
   return Math.max(0, Math.min(due, room - runnable));
