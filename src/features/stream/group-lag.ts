@@ -42,14 +42,13 @@ interface Stream {
 
 async function lagOf(stream: Stream, { lag, readCount, lastEntryId }: ReportedGroup): Promise<number | undefined> {
   const { engine, key, length } = stream;
-  // The server's figure is never too low. Without a counter it derives the figure from the stream, and gets it right.
-  if (lag === undefined || lag === 0 || readCount === undefined) return lag;
-  const isUntrimmed = readCount + lag === length;
-  if (isUntrimmed) return lag;
+  // The server's figure is never too low. Without a counter it derives the figure from the stream, or has none.
+  const isRight = lag !== undefined && (lag === 0 || readCount === undefined || readCount + lag === length);
+  if (isRight) return lag;
   const counted = await countAfter(stream, lastEntryId);
   if (counted !== undefined) return counted;
   // A backlog that is too large to count must still show, because it is the one that the next trim can delete.
-  if (lag < length) return lag;
+  if (lag !== undefined && lag < length) return lag;
   const delivered = listOf(await engine.command(["XRANGE", key, "-", lastEntryId, "COUNT", "1"]));
   return delivered.length === 0 ? length : undefined;
 }

@@ -3,6 +3,9 @@
 import { describe, expect, it } from "vitest";
 import { EventStreamCore } from "../../../../src/features/stream/event-stream.ts";
 import type { StreamConsumerCore } from "../../../../src/features/stream/stream-consumer.ts";
+import { StreamGroup } from "../../../../src/features/stream/stream-group.ts";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { failCalls } from "../../../support/fail-calls.ts";
 import { KEY, StreamFixture } from "./stream-fixture.ts";
 
 const records = (count: number, text = "record"): string[] => Array.from({ length: count }, () => text);
@@ -97,6 +100,29 @@ describe("a group's lag", () => {
     expect(await lag()).toBe(kept.length);
     await read(1);
     expect(await lag()).toBeUndefined();
+  });
+
+  it.for([0, 30])("counts from the end for a group that joins there, after %i trimmed records", async (trimmed) => {
+    const world = new StreamFixture();
+    const stream = new EventStreamCore("q", "s", { engine: world.engine, release: () => Promise.resolve() }, {});
+    const group = new StreamGroup(world.engine, { queue: "q", stream: "s", group: "g", consumer: "c" });
+    await world.append(...records(trimmed + 5));
+    await stream.trim({ maxLength: 5 });
+    expect([await group.create("end"), await group.create("end")]).toEqual([true, false]);
+    await world.append(...records(1200));
+    expect(await stream.groups()).toMatchObject([{ lag: 1200 }]);
+    await group.readNew(100);
+    expect(await stream.groups()).toMatchObject([{ lag: 1100 }]);
+  });
+
+  it("is counted for a group that has joined at the end without permission to read the counter", async () => {
+    const world = new StreamFixture();
+    const stream = new EventStreamCore("q", "s", { engine: world.engine, release: () => Promise.resolve() }, {});
+    await world.append(...records(5));
+    failCalls(world.engine, "command", { error: new EchoMQError("permission", "denied"), times: 1 });
+    await new StreamGroup(world.engine, { queue: "q", stream: "s", group: "g", consumer: "c" }).create("end");
+    await world.append(...records(7));
+    expect(await stream.groups()).toMatchObject([{ lag: 7 }]);
   });
 
   it("shows a backlog that is too large to count, in a stream that has lost only read records", async () => {
