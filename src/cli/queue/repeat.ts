@@ -9,6 +9,7 @@ import { readEach } from "../../features/command/job-place.ts";
 import { withCause } from "../../features/job/error-line.ts";
 import type { QueueCore } from "../../features/queue/queue.ts";
 import type { JobScheduler, JobSchedulerInfo, RunNowResult } from "../../features/scheduler/job-scheduler.ts";
+import { localTimeText } from "../../features/scheduler/local-time-text.ts";
 import type {
   Interval,
   MissedPolicy,
@@ -320,7 +321,7 @@ function missedOf(text: string): MissedPolicy {
 
 function schedulerLine(info: JobSchedulerInfo, out: Output): string {
   const { id, name, every, pattern, tz, nextAt, fired, skipped, limit } = info;
-  const when = `${pattern ?? `every ${every ?? 0}`} ${tz ?? "ms"}`;
+  const when = [pattern ?? `every ${every ?? 0}`, localTimeText(info) ?? [], tz ?? "ms"].flat().join(" ");
   const parts = [when, info.isPaused ? "paused" : nextAt === undefined ? "ended" : `next ${nextAt.toISOString()}`];
   parts.push(limit === undefined ? `${fired} fired` : `${fired} of ${limit} fired`);
   if (skipped.count > 0) parts.push(`${skipped.count} skipped (${skipped.why ?? ""}), last because ${skipText(info)}`);

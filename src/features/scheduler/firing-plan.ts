@@ -85,7 +85,7 @@ export function lastMove({ moved }: FiringPolicy, nowMs: number): ZoneMove | und
  * @param nowMs the server time.
  */
 export function firingDecision(
-  { dueAtMs, untilMs }: DueRepeat,
+  { dueAtMs, untilMs }: Pick<DueRepeat, "dueAtMs" | "untilMs">,
   {
     recurrence,
     policy,

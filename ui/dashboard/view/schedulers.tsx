@@ -11,7 +11,8 @@ import { href, useView } from "../route.ts";
 import { SearchBox } from "../search-box.tsx";
 import { useHistories } from "./history-notes.tsx";
 
-function Actions({ problem, queue, id, isPaused, next: [nextAt], seen }: Output<"schedulers">["rows"][number]) {
+function Actions({ problem, queue, id, isPaused, overdueAt, next, seen }: Output<"schedulers">["rows"][number]) {
+  const nextAt = overdueAt ?? next[0];
   const run = (change: Input<"changeScheduler">["change"]) => () =>
     perform("changeScheduler", { queue, id, change }, seen);
   return (
@@ -55,12 +56,30 @@ function Actions({ problem, queue, id, isPaused, next: [nextAt], seen }: Output<
   );
 }
 
-function NextRuns({ next }: { next: number[] }) {
-  if (next.length === 0) return <Badge>Ended</Badge>;
+function Schedule({ pattern, every, tz, localTime }: Output<"schedulers">["rows"][number]) {
   return (
     <>
-      <strong>
-        <Time at={next[0]} />
+      <code class="rule">
+        {pattern ?? (every && `every ${typeof every === "number" ? exactDuration(every) : every}`)}
+      </code>
+      {localTime && (
+        <div>
+          <small class="lines">{localTime}</small>
+        </div>
+      )}
+      <small class="clip">{tz}</small>
+    </>
+  );
+}
+
+function NextRuns({ overdueAt, next }: Output<"schedulers">["rows"][number]) {
+  const nextAt = overdueAt ?? next[0];
+  if (nextAt === undefined) return <Badge>Ended</Badge>;
+  return (
+    <>
+      <strong class={overdueAt === undefined ? "" : "toned warn"}>
+        {overdueAt !== undefined && "Overdue: was due "}
+        <Time at={nextAt} />
       </strong>
       {next.map((at) => (
         <div key={at}>
@@ -165,17 +184,7 @@ export function Schedulers({ queue }: { queue?: string }) {
                   ),
                   "wrap",
                 ],
-                [
-                  "Schedule",
-                  ({ pattern, every, tz }) => (
-                    <>
-                      <code class="rule">
-                        {pattern ?? (every && `every ${typeof every === "number" ? exactDuration(every) : every}`)}
-                      </code>
-                      <small class="clip">{tz}</small>
-                    </>
-                  ),
-                ],
+                ["Schedule", (row) => <Schedule {...row} />],
                 ["Next runs, in your time zone", (row) => <Upcoming {...row} />],
                 ["Last run", (row) => <LastRun {...row} hasHistory={recorded.includes(row.queue)} />, "wrap whole"],
                 [

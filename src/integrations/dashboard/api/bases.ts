@@ -11,7 +11,7 @@ import { cancelFacts, describeJob, payloadFacts, readJobFacts, stepFacts } from 
 import { readAnywhere } from "../past-jobs.ts";
 import { assertUnredacted, type Basis, type Services } from "./endpoint.ts";
 import { readContent } from "./job-details.ts";
-import { nextRuns, schedulerFacts } from "./schedulers.ts";
+import { schedulerFacts } from "./schedulers.ts";
 
 /** What every action on a job depends on. */
 const UNTOUCHED = ["phase", "retries", "cancelled"];
@@ -158,7 +158,7 @@ export const ON_SCHEDULER: Basis<{ id: string; change: string }> = {
   async read(queue, { id, change }) {
     const found = await queue.getJobScheduler(id);
     if (found === undefined) return {};
-    const { next, ...others } = schedulerFacts(found.info, (await nextRuns(found)).runs[0]);
+    const { next, ...others } = schedulerFacts(found.info);
     return change === "skip" ? { ...others, next } : others;
   },
 };

@@ -4,6 +4,7 @@ import * as v from "valibot";
 import { readEach } from "../../../features/command/job-place.ts";
 import { CONTEXT } from "../../../features/queue/queue-context.ts";
 import type { JobScheduler } from "../../../features/scheduler/job-scheduler.ts";
+import { localTimeText } from "../../../features/scheduler/local-time-text.ts";
 import { containsText } from "../../../features/search/job-filter.ts";
 import { readLastJob, skipText } from "../../../features/search/scheduler-activity.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
@@ -25,6 +26,9 @@ const PAGE_SCHEDULERS = 50;
 
 /** A request ends after this many reads of a page, even if it has found nothing. */
 const READS_MAX = 100;
+
+/** A worker has fired a run well before it is this late. */
+const OVERDUE_MS = 5000;
 
 /** Where the next page starts: a queue, and the cursor of its schedulers. */
 const PLACE = v.tuple([v.string(), v.nullish(v.string())]);
@@ -85,12 +89,13 @@ export const changeScheduler = queueEndpoint(
 );
 
 /** What the actions on a scheduler depend on. */
-export function schedulerFacts({ name, every, pattern, tz, isPaused }: JobScheduler["info"], nextAt?: number) {
-  return { schedule: digest([name, every, pattern, tz]), scheduler: String(isPaused), next: String(nextAt ?? "") };
+export function schedulerFacts({ name, every, pattern, tz, isPaused, nextAt }: JobScheduler["info"]) {
+  const next = String(nextAt?.getTime() ?? "");
+  return { schedule: digest([name, every, pattern, tz]), scheduler: String(isPaused), next };
 }
 
 /** A scheduler whose rule cannot be read has a `problem` instead of runs, and can still be removed. */
-export async function nextRuns(scheduler: JobScheduler): Promise<{ runs: number[]; problem?: string }> {
+async function nextRuns(scheduler: JobScheduler): Promise<{ runs: number[]; problem?: string }> {
   try {
     return { runs: (await scheduler.preview(3)).map((date) => date.getTime()) };
   } catch (error) {
@@ -100,9 +105,11 @@ export async function nextRuns(scheduler: JobScheduler): Promise<{ runs: number[
 }
 
 /** Omits the job template's payload, which may need redaction. */
-async function rowOf({ engine, redactor }: Services, queue: string, scheduler: JobScheduler) {
+async function rowOf({ engine, redactor, sampler }: Services, queue: string, scheduler: JobScheduler) {
   const { id, name, every, pattern, tz, isPaused, fired, lastJobId, lastSlotAt, skipped } = scheduler.info;
-  const { runs: next, problem } = await nextRuns(scheduler);
+  const { runs, problem } = await nextRuns(scheduler);
+  const { now } = sampler;
+  const nextAt = runs.length === 0 ? undefined : scheduler.info.nextAt?.getTime();
   const lastJob = await readLastJob(engine, queue, scheduler.info);
   return {
     queue,
@@ -120,7 +127,9 @@ async function rowOf({ engine, redactor }: Services, queue: string, scheduler: J
     skipped: skipped.count,
     skippedAt: skipped.lastAt?.getTime(),
     skipReason: skipText(scheduler.info),
-    next,
-    seen: schedulerFacts(scheduler.info, next[0]),
+    localTime: localTimeText(scheduler.info),
+    overdueAt: nextAt !== undefined && now - nextAt > OVERDUE_MS ? nextAt : undefined,
+    next: runs.filter((at) => now - at <= OVERDUE_MS),
+    seen: schedulerFacts(scheduler.info),
   };
 }
