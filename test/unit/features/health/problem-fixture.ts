@@ -27,8 +27,8 @@ export function problemFixture(name = "work") {
     sleep: (ms: number) => new Promise<void>((resolve) => world.clock.after(ms, resolve)),
     start: (handlers: Record<string, Handler>, options: WorkerOptions = {}) =>
       world.worker(name, handlers, { heartbeatInterval: "30s", lease: "5m", ...options }).on("failed", () => {}),
-    add: (length: number, job: string, opts: (at: number) => object = () => ({})) =>
-      queue.addBulk(Array.from({ length }, (_, at) => ({ name: job, data: SECRET, opts: opts(at) }))),
+    add: (length: number, job: string, opts: (at: number) => object = () => ({}), data = SECRET) =>
+      queue.addBulk(Array.from({ length }, (_, at) => ({ name: job, data, opts: opts(at) }))),
     codes: async (options?: ProblemOptions) => (await queue.getProblems(options)).map(({ code }) => code),
     /** Expects exactly one problem. */
     async only(this: void, code: QueueProblem["code"], options?: ProblemOptions) {
