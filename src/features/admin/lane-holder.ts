@@ -1,6 +1,6 @@
 /**
- * Finds the job that holds an ordered lane. The lane stores only a count, so this looks among the jobs that run, that
- * retry, and that are due first or last. Those that wait for a message without a timeout are due last.
+ * Finds the job that holds an ordered lane. The lane stores only a count, so this looks among the jobs that run, are
+ * blocked or retry, and that are due first or last. Those that wait for a message without a timeout are due last.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
@@ -10,7 +10,7 @@ import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { LaneCounts } from "../command/lane-commands.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 
-/** How many jobs are examined in each of the four places, and how many at once. */
+/** How many jobs are examined in each of the five places, and how many at once. */
 const JOBS_MAX = 500;
 const JOBS_AT_ONCE = 100;
 
@@ -29,6 +29,7 @@ export function laneHolderSearch(
   const readCandidates = async () => {
     const places = await Promise.all([
       range(keys.active, 0, JOBS_MAX),
+      range(keys.blocked, 0, JOBS_MAX),
       range(retryIndexKey(keys.base), -JOBS_MAX, JOBS_MAX),
       range(keys.schedule, 0, scheduledMax),
       range(keys.schedule, -scheduledMax, scheduledMax),

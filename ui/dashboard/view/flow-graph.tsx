@@ -2,16 +2,20 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import { Card } from "../../component/surfaces.tsx";
+import { Badge, Card } from "../../component/surfaces.tsx";
 import { type Output, useRead } from "../api.ts";
 import { optionalDuration, plural } from "../format.ts";
 import { Loaded, StateBadge } from "../parts.tsx";
 import { href } from "../route.ts";
-import { arrange, collapse, focusOf } from "./flow-layout.ts";
+import { arrange, type Box, collapse, focusOf } from "./flow-layout.ts";
 
 type Flow = Output<"flow">;
 
 const SCROLL_MARGIN = 20;
+
+function NodeBadge({ state, problem }: Box) {
+  return problem === undefined || state === "dead" ? <StateBadge state={state} /> : <Badge tone="warn">Stuck</Badge>;
+}
 
 function Drawing({ flow, id, badge }: { flow: Flow; id: string; badge: ComponentChildren }) {
   const picture = useMemo(() => collapse(flow), [flow]);
@@ -57,7 +61,7 @@ function Drawing({ flow, id, badge }: { flow: Flow; id: string; badge: Component
                 <small class="clip">
                   {node.queue} {!(node.id === id && badge) && optionalDuration(node.durationMs)}
                 </small>
-                {(node.id === id && badge) || <StateBadge state={node.state} />}
+                {(node.id === id && badge) || <NodeBadge {...node} />}
               </span>
             </Tag>
           );

@@ -73,12 +73,14 @@ export function arrange({ boxes, edges }: Picture, isPhone: boolean) {
   };
 }
 
-/** The job to open on: the deepest one that holds up `id`, or else `id` itself. Dead jobs come first. */
+/** The job to open on: a stuck one, or the deepest one that holds up `id`, or else `id`. Dead jobs come first. */
 export function focusOf({ boxes, edges }: Picture, id: string): Box | undefined {
   const blockersOf = ({ key: parent }: Box) =>
     boxes.filter(
       ({ key, state }) => state !== "completed" && edges.some(([from, to]) => from === key && to === parent),
     );
+  const stuck = boxes.find(({ problem }) => problem !== undefined);
+  if (stuck !== undefined) return stuck;
   let focus = boxes.find((box) => box.id === id);
   for (let depth = 0; focus !== undefined && depth < boxes.length; depth++) {
     const blockers = blockersOf(focus);

@@ -22,19 +22,25 @@ const PROBLEMS = {
   blocked: "is blocked",
   paused: "is in a paused queue",
   "lane-paused": "is in a paused lane",
+  "lane-held": "is in a held lane",
   "no-workers": "has no worker",
   "no-handler": "has no handler",
 };
 
 function Cause({ cause, error, isPartial }: Flow) {
   if (cause === undefined) return <span class="clip muted">{error ?? "–"}</span>;
-  const { id, queueName, name, problem, isRetrying } = cause;
+  const { id, queueName, name, problem, isRetrying, behind } = cause;
   return (
     <a href={href("job", { queue: queueName, id })}>
       <span class={problem ? "lines toned bad" : "lines"}>
         {name || id} {problem ? PROBLEMS[problem] : isRetrying && "is retrying"}
       </span>
       <small class="clip">{queueName}</small>
+      {behind?.problem && (
+        <small class="lines">
+          It waits for {behind.name || behind.id}, which {PROBLEMS[behind.problem]}
+        </small>
+      )}
       {isPartial && <small class="lines">Only its oldest unfinished children were examined</small>}
     </a>
   );

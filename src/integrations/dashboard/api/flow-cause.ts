@@ -8,24 +8,35 @@ import { readFirstChildren } from "../../../features/flow/read/child-pages.ts";
 import { type Child, placeOf } from "../../../features/flow/read/flow-children.ts";
 import { type Candidate, type JobSummary, readCandidate } from "../../../features/search/job-summary.ts";
 import { withWait } from "../../../features/search/scheduled-waits.ts";
-import { bytesOf } from "../../../protocol/bytes.ts";
 import { FPAGE_LIMIT_MAX } from "../../../transition/spec-names.generated.ts";
-import { pausedLanesKey } from "../../../transition/store/keys.ts";
 import type { Services } from "./endpoint.ts";
+import { LaneHolders } from "./lane-holders.ts";
 import { concernOfWorkers } from "./overview.ts";
 
 /** A search examines this many jobs. It takes a parent's oldest children, as many as one read returns. */
-const JOBS_MAX = 1000;
+const JOBS_MAX = 2000;
 const CHILDREN_MAX = FPAGE_LIMIT_MAX;
 
 /** Finding a parent's children takes about this many commands, which are charged like jobs. */
 const PARENT_COST = 5;
 
+type Problem = "dead" | "missing" | "blocked" | "paused" | "lane-paused" | "lane-held" | "no-workers" | "no-handler";
+
 /** A job that a flow waits for or died of. With a `problem`, it cannot proceed by itself. */
 export interface Cause extends JobPlace {
   readonly name: string | undefined;
-  readonly problem: "dead" | "missing" | "blocked" | "paused" | "lane-paused" | "no-workers" | "no-handler" | undefined;
+  readonly problem: Problem | undefined;
   readonly isRetrying: boolean;
+  /** The jobs between it and the parent that was searched. */
+  readonly path: readonly JobPlace[];
+  /** For `lane-held`: the job that holds its ordered lane, or the one that holds that job up. */
+  readonly behind?: Cause;
+}
+
+/** A job, if it is stored, and what it is as a cause by itself. */
+interface Examined {
+  readonly job: JobSummary | undefined;
+  readonly own: Cause;
 }
 
 /** One search below a parent. */
@@ -35,27 +46,44 @@ export class CauseSearch {
   /** Whether it has passed over unfinished children. */
   isPartial = false;
   readonly #services: Services;
+  readonly #lanes: LaneHolders;
+  /** The holders of lanes that it has examined. Many children can wait for one, and so can the holder's own. */
+  readonly #seenHolders = new Set<string>();
 
-  constructor(services: Services) {
+  constructor(services: Services, lanes = new LaneHolders(services.engine)) {
     this.#services = services;
+    this.#lanes = lanes;
   }
 
   /** Follows a parent's blockers down to one with a problem, or else to one that retries, or else to the first. */
   async find(parent: JobPlace): Promise<Cause | undefined> {
-    const { engine } = this.#services;
-    const children = await readEach(await this.#readBlockers(parent), async (child) => {
-      const { id, queueName } = placeOf(child);
-      const found = await readCandidate(engine, new QueueKeys(queueName), id).catch(ifDenied);
-      return { job: found?.job, own: await this.#causeOf(child, found) };
-    });
+    const children = await readEach(await this.#readBlockers(parent), (child) => this.#examine(placeOf(child), child));
     const causes: Cause[] = [];
     // Children that have a problem come first, so that the budget is not spent below their healthy siblings.
-    for (const { job, own } of children.toSorted((a, b) => Number(!a.own.problem) - Number(!b.own.problem))) {
-      const cause = deeperOf(own, job && mayHaveChildren(job) ? await this.find(own) : undefined);
+    for (const child of children.toSorted((a, b) => Number(!a.own.problem) - Number(!b.own.problem))) {
+      const cause = await this.#follow(child);
       if (cause.problem !== undefined) return cause;
       causes.push(cause);
     }
     return causes.find(({ isRetrying }) => isRetrying) ?? causes[0];
+  }
+
+  /** Looks at what a job waits for in turn: its children, or the holder of its ordered lane. */
+  async #follow({ job, own }: Examined): Promise<Cause> {
+    if (job !== undefined && mayHaveChildren(job)) return deeperOf(own, await this.find(own));
+    if (job?.state !== "pending" || job.lane === undefined || own.problem !== undefined) return own;
+    const { queueName } = own;
+    const { isPaused, holderIds } = await this.#lanes.read(queueName, job.lane);
+    if (isPaused) return { ...own, problem: "lane-paused" };
+    for (const id of holderIds) {
+      if (id === own.id || this.#seenHolders.has(id + queueName)) continue;
+      this.#seenHolders.add(id + queueName);
+      this.scanned += 1;
+      const holder = await this.#examine({ id, queueName });
+      const cause = holder.own.problem === undefined ? await this.#follow(holder) : holder.own;
+      if (cause.problem !== undefined) return { ...own, problem: "lane-held", behind: cause.behind ?? cause };
+    }
+    return own;
   }
 
   /** The failed children, and then the unfinished ones. */
@@ -72,18 +100,13 @@ export class CauseSearch {
     return blockers.filter(({ queueName }) => directory.isShown(queueName));
   }
 
-  async #causeOf(child: Child, found: Candidate | undefined): Promise<Cause> {
-    const place = placeOf(child);
+  async #examine(place: JobPlace, child?: Child): Promise<Examined> {
+    const found = await readCandidate(this.#services.engine, new QueueKeys(place.queueName), place.id).catch(ifDenied);
+    const { name = child?.key, isRetrying = false } = found?.job ?? {};
     // An unfinished child that is not stored has just completed, and its result is on the way.
-    if (found === undefined)
-      return {
-        ...place,
-        name: child.key,
-        problem: child.state === "failed" ? "missing" : undefined,
-        isRetrying: false,
-      };
-    const { name, isRetrying } = found.job;
-    return { ...place, name, problem: await this.#problemOf(place.queueName, found), isRetrying };
+    const ifAbsent = child?.state === "failed" ? "missing" : undefined;
+    const problem = found === undefined ? ifAbsent : await this.#problemOf(place.queueName, found);
+    return { job: found?.job, own: { ...place, name, problem, isRetrying, path: [] } };
   }
 
   async #problemOf(queueName: string, { job, hasStopped }: Candidate): Promise<Cause["problem"]> {
@@ -101,9 +124,7 @@ export class CauseSearch {
       const dueAt = concern && (await withWait(engine, keys, job)).dueAt;
       return dueAt !== undefined && dueAt <= sampler.now ? concern : undefined;
     }
-    if (concern !== undefined || job.lane === undefined) return concern;
-    const isPaused = await engine.command(["SISMEMBER", pausedLanesKey(keys.base), bytesOf(job.lane)]);
-    return isPaused === 1 ? "lane-paused" : undefined;
+    return concern;
   }
 }
 
@@ -113,7 +134,7 @@ function mayHaveChildren({ state, isWorkflow }: JobSummary): boolean {
 
 /** Chooses between a child and the cause below it. */
 function deeperOf(own: Cause, below: Cause | undefined): Cause {
-  if (below === undefined || own.problem === undefined) return below ?? own;
   // A dead job's unfinished children did not cause its death.
-  return below.problem === own.problem ? below : own;
+  if (below === undefined || (own.problem ?? below.problem) !== below.problem) return own;
+  return { ...below, path: [{ id: own.id, queueName: own.queueName }, ...below.path] };
 }

@@ -9,6 +9,7 @@ import { readCandidate } from "../../../features/search/job-summary.ts";
 import { readOutline, StepCommands } from "../../../features/steps/reading.ts";
 import { WorkTimeReader } from "../work-time.ts";
 import { JOB, queueEndpoint, type Services } from "./endpoint.ts";
+import { CauseSearch } from "./flow-cause.ts";
 
 const NODES_MAX = 150;
 const EDGES_MAX = 400;
@@ -27,7 +28,11 @@ type Place = ParentName & { state?: string; key?: string | undefined };
  * waits for it. A node's `collapsed` counts its completed children that are left out.
  */
 export const flow = queueEndpoint(JOB, async (queue, { id }, services) => {
-  const unfinished: Place[] = [{ id, queueName: queue.name }];
+  const start = { id, queueName: queue.name };
+  const cause = await new CauseSearch(services).find(start);
+  // A job that holds up the flow is shown, however many others are nearer. A removed one needs its parent's record.
+  const stuck = cause?.problem === undefined || cause.problem === "missing" ? undefined : cause;
+  const unfinished: Place[] = stuck === undefined ? [start] : [start, ...stuck.path, stuck];
   const finished: Place[] = [];
   const nodes = new Map<string, Awaited<ReturnType<typeof readNode>>>();
   const links = new Map<string, [from: string, to: string]>();
@@ -55,6 +60,7 @@ export const flow = queueEndpoint(JOB, async (queue, { id }, services) => {
   return {
     nodes: [...nodes].map(([key, { node, completed }]) => ({
       ...node,
+      problem: stuck && keyOf(stuck) === key ? stuck.problem : undefined,
       collapsed: completed > COMPLETED_MAX ? Math.max(0, completed - shownUnder(key)) : 0,
     })),
     edges: edges.slice(0, EDGES_MAX),

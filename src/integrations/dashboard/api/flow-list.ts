@@ -3,18 +3,19 @@
 import * as v from "valibot";
 import { ifDenied } from "../../../core/engine/connection-errors.ts";
 import { listKey } from "../../../features/admin/list-key.ts";
-import { cursorAfter, readScoredPage } from "../../../features/command/id-page.ts";
+import { cursorAfter, type Place, readScoredPage } from "../../../features/command/id-page.ts";
 import { type JobPlace, readEach } from "../../../features/command/job-place.ts";
 import { QueueKeys } from "../../../features/command/queue-keys.ts";
 import { openChildren } from "../../../features/flow/read/flow-children.ts";
 import { readParents, rowState } from "../../../features/flow/read/flow-parents.ts";
 import { readCandidate } from "../../../features/search/job-summary.ts";
 import { isValidId } from "../../../protocol/id.ts";
-import { childrenKey } from "../../../transition/store/keys.ts";
+import { childrenKey, dependenciesKey } from "../../../transition/store/keys.ts";
 import { type PageRequest, scanQueues } from "./all-queues.ts";
 import { endpoint, OPTIONAL_TEXT, type Services } from "./endpoint.ts";
 import type { QueuedJob } from "./find-job.ts";
 import { CauseSearch } from "./flow-cause.ts";
+import { LaneHolders } from "./lane-holders.ts";
 
 /** Most urgent first. */
 const STATUSES = ["dead", "stuck", "running"] as const;
@@ -22,8 +23,9 @@ const STATUSES = ["dead", "stuck", "running"] as const;
 /** A workflow that waits for a child is `scheduled`. */
 const STATES = ["awaiting_children", "scheduled", "dead"] as const;
 
-/** Most scheduled and dead jobs have no children, which one small command for each shows. */
-const PROBED_AT_ONCE = 250;
+/** Most scheduled and dead jobs have no children, which one small command shows for several of them. */
+const PROBED_AT_ONCE = 500;
+const PROBED_TOGETHER = 25;
 const PAGE_FLOWS = 50;
 
 /** How far up the search for a job's flow goes. */
@@ -37,10 +39,11 @@ type Flow = Awaited<ReturnType<typeof flowOf>>;
 export const flows = endpoint(
   { status: v.exactOptional(v.picklist(STATUSES)), search: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT },
   async (services, { status, ...input }) => {
+    const lanes = new LaneHolders(services.engine);
     const page = await scanQueues(services, {
       ...input,
       states: STATES.filter((state) => status === undefined || (status === "dead") === (state === "dead")),
-      readPage: (request) => readFlows(services, request, status),
+      readPage: (request) => readFlows(services, request, { status, lanes }),
       exactRows: async (jobs) => (await readEach(jobs, (job) => flowAround(services, job))).flat(),
     });
     const rows = [...new Map(page.rows.map((row) => [row.id + row.queue, row])).values()];
@@ -51,21 +54,26 @@ export const flows = endpoint(
 );
 
 /** Scheduled jobs are read from the end, where those are that wait without a time limit. */
-async function readFlows(services: Services, request: PageRequest<State>, status: Status | undefined) {
+async function readFlows(
+  services: Services,
+  request: PageRequest<State>,
+  { status, lanes }: { status: Status | undefined; lanes: LaneHolders },
+) {
   const { queue, state, cursor, budget, select } = request;
   const [{ engine }, keys] = [services, new QueueKeys(queue.name)];
   const [key, ascending] = [listKey(keys, state, undefined), state === "awaiting_children"];
   const page = await readScoredPage(engine, { key, cursor, limit: PROBED_AT_ONCE, ascending });
-  const members = await readEach(page, async (member) => {
+  const likely = state === "awaiting_children" ? page : await withoutChildless(services, request, page);
+  const members = await readEach(likely, async (member) => {
     const place = { id: member.id, queueName: queue.name };
     const found = (await hasChildren(services, place, state)) && (await readCandidate(engine, keys, member.id));
     const [job] = select(found && found.job.state === state ? [found.job] : []);
     return job !== undefined && (await readShownParent(services, place)) === undefined ? [{ member, job }] : [];
   });
   const rows: Flow[] = [];
-  let scanned = page.length;
+  let scanned = likely.length;
   for (const { member, job } of members.flat()) {
-    const search = new CauseSearch(services);
+    const search = new CauseSearch(services, lanes);
     const flow = await flowOf(job, search);
     scanned += search.scanned;
     if (flow.status === (status ?? flow.status)) rows.push(flow);
@@ -74,6 +82,16 @@ async function readFlows(services: Services, request: PageRequest<State>, status
   }
   const last = page[PROBED_AT_ONCE - 1];
   return { rows, cursor: last && cursorAfter(last), scanned };
+}
+
+/** Leaves out the groups of jobs in which none has children, so that a request gets past 200,000 such jobs. */
+async function withoutChildless({ engine }: Services, { queue, state }: PageRequest<State>, page: Place[]) {
+  const [keys, keyOf] = [new QueueKeys(queue.name), state === "dead" ? childrenKey : dependenciesKey];
+  const groups = Map.groupBy(page, (_, at) => Math.floor(at / PROBED_TOGETHER));
+  const kept = await readEach([...groups.values()], async (group) =>
+    (await engine.command(["EXISTS", ...group.map(({ id }) => keyOf(keys.row(id)))])) === 0 ? [] : group,
+  );
+  return kept.flat();
 }
 
 /** The row of the flow that a job is in, if it has one. */
