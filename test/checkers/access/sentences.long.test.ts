@@ -538,6 +538,11 @@ describe("streams", () => {
     await streamOf("producer").append({ order: "1" });
     await until(isDeadLength(10_001));
     await consumer.close();
+    const late = closing(new StreamConsumer("mail", "paid", () => {}, { ...options, group: "late", from: "end" }));
+    await late.idle();
+    await late.close();
+    await server().command("EVAL", storeOld.replace("'1-' .. at", "'*'"), "1", "emq:{mail}:stream:paid");
+    expect(await streamOf("default").groups()).toMatchObject([{ group: "g" }, { group: "late", lag: 10_150 }]);
   });
 
   sentence("To read without a consumer group", ["Streams"], async () => {

@@ -58,9 +58,12 @@ export function arrange({ boxes, edges }: Picture, isPhone: boolean) {
   const keys = boxes.map(({ key }) => key).toSorted();
   const centres = new Map(keys.map((key) => [key, { width, height, x: 0, y: 0 }]));
   for (const [key, centre] of centres) graph.setNode(key, centre);
-  // Unfinished and dead children go above their completed siblings.
-  const isDone = ([from]: Edge) => Number(boxes.find(({ key }) => key === from)?.state === "completed");
-  const ordered = edges.toSorted().toSorted((a, b) => isDone(a) - isDone(b));
+  // A stuck child goes beside its parent, at the top, and completed children go to the bottom.
+  const rankOf = ([from]: Edge) => {
+    const box = boxes.find(({ key }) => key === from);
+    return box?.problem === undefined ? Number(box?.state === "completed") : -1;
+  };
+  const ordered = edges.toSorted().toSorted((a, b) => rankOf(a) - rankOf(b));
   for (const [from, to] of ordered.toReversed()) graph.setEdge(from, to, {});
   layout(graph as Parameters<typeof layout>[0]);
   if (isLarge) raiseParents(centres, edges, height + spacing.nodesep);

@@ -5,7 +5,7 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { defineQueue, FlowProducer } from "../../../../src/index.ts";
-import { collapse, focusOf } from "../../../../ui/dashboard/view/flow-layout.ts";
+import { arrange, collapse, focusOf } from "../../../../ui/dashboard/view/flow-layout.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
 import { pageOf } from "./page-of.ts";
 
@@ -99,5 +99,7 @@ it.for([
   expect(graph.isTruncated).toBe(true);
   expect(focusOf(collapse(graph), id)).toMatchObject({ name: "pdf", problem: "no-workers" });
   const stuck = graph.nodes.find(({ name }) => name === "pdf");
-  expect(graph.edges.filter(([from]) => from === stuck.key)).toHaveLength(1);
+  const [[, parent]] = graph.edges.filter(([from]) => from === stuck.key);
+  const { centreOf } = arrange(collapse(graph), false);
+  expect(centreOf(stuck.key).y).toBe(centreOf(parent).y);
 });
