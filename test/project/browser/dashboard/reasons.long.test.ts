@@ -59,8 +59,8 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's reasons", whyNoChro
     await open("workers");
     await stage("worker-load", "5 of 6");
     await open("schedulers");
-    await stage("schedulers-overdue", "on day 31 or the month's last day at 09:00", "Overdue since");
-    expect(await page.getByText("Overdue since").count()).toBe(1);
+    await stage("schedulers-overdue", "on day 31 or the month's last day at 09:00", "Overdue: was due");
+    expect(await page.getByText("Overdue: was due").count()).toBe(1);
     await world.clock.advance(5000);
   });
 });
