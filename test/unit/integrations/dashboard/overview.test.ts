@@ -79,7 +79,7 @@ describe("the overview", () => {
       queueCount: samples.length,
       ...state,
     };
-    return overview.run({ sampler } as never, input);
+    return overview.run({ sampler, damage: { list: () => [] } } as never, input);
   }
   const namesOf = (queues: { name: string }[]) => queues.map(({ name }) => name);
   const pending = (name: string, count: number) => sampleOf(name, { counts: { pending: count } });
