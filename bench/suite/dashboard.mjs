@@ -195,10 +195,12 @@ async function browse(url) {
   await read(url, "jobs", { queue: BIG, payload: "no match" });
   await read(url, "job", { queue: BIG, id: (await read(url, "jobs", { queue: BIG })).jobs[0].id });
   await read(url, "doctor", { queue: "queue-2" });
+  const action = { queue: BIG, state: "pending", change: "remove" };
+  const { until } = await read(url, "count", action);
   const removal = await fetch(`${url}_api/bulk`, {
     method: "POST",
     headers: { "Content-Type": "application/vnd.echomq+json" },
-    body: JSON.stringify({ queue: BIG, state: "pending", change: "remove", limit: 200 }),
+    body: JSON.stringify({ ...action, until: { ...until, jobs: until.jobs.slice(0, 200) } }),
   });
   if (!removal.ok) throw new Error(await removal.text());
   const [{ id }] = (await read(url, "jobs", { queue: "queue-1", name: "large" })).jobs;
