@@ -130,9 +130,10 @@ export class StartBuffer {
     if (newest === undefined) return;
     const { clock } = this.#worker.ports;
     const now = clock.now();
-    // A job with a short window may have joined those with long ones.
-    if (this.#timer !== undefined && this.#timerDueAt <= Math.max(now + START_MS, this.#stuckAt(newest))) return;
-    const dueAt = Math.max(now + START_MS, this.#firstStuckAt());
+    // Jobs with a short window are checked once in each. Those with a long one need no check before they are stuck.
+    const isLong = newest.longWindowMs > 0;
+    if (this.#timer !== undefined && (isLong || this.#timerDueAt <= now + START_MS)) return;
+    const dueAt = Math.max(now + START_MS, isLong ? this.#firstStuckAt() : 0);
     const check = () => {
       this.#timer = undefined;
       if (this.#holds > 0) return;
@@ -146,12 +147,13 @@ export class StartBuffer {
     this.#timer = clock.after(dueAt - now, check, { background: true });
   }
 
-  #stuckAt({ receivedAt, longWindowMs }: Attempt): number {
-    return receivedAt + this.#worker.prefetchSizer.holdMs(longWindowMs);
-  }
-
+  /** When the first of the waiting jobs will have waited too long. */
   #firstStuckAt(): number {
-    return this.#waiting.toArray().reduce((at, job) => Math.min(at, this.#stuckAt(job)), Number.POSITIVE_INFINITY);
+    const { prefetchSizer } = this.#worker;
+    let at = Number.POSITIVE_INFINITY;
+    for (const { receivedAt, longWindowMs } of this.#waiting.toArray())
+      at = Math.min(at, receivedAt + prefetchSizer.holdMs(longWindowMs));
+    return at;
   }
 
   #requeueStuck(): void {
