@@ -15,6 +15,9 @@ const RETRY_UPDATES = "features/steps/repair/retry-updates.ts";
 const RETRY_LOSSES = "features/recovery/retry/retry-losses.ts";
 const JOB_ENDING = "features/steps/clean-up/job-ending.ts";
 const CANCEL_FORECAST = "features/steps/operator/cancel-forecast.ts";
+const ACK_DELAY = "features/worker/claim/ack-delay.ts";
+const START_BUFFER = "features/worker/claim/start-buffer.ts";
+const TURN_LOOP = "features/worker/claim/turn-loop.ts";
 const SEND = "features/steps/messages/send-message.ts";
 
 export const FAULTS = {
@@ -58,6 +61,21 @@ export const FAULTS = {
   ],
   "a prefetched job is deleted at its deadline": [
     ["transition/logic/claim/reservation.ts", 'readStopCause(s, row) === "deadline"', "false"],
+  ],
+  "a long window takes an awaited job": [["transition/logic/claim/claim.ts", "job[job.length - 2] === false", "true"]],
+  "a long window takes a child": [["transition/logic/claim/claim.ts", "job[job.length - 1] === false", "true"]],
+  "a long window takes jobs beside a limit": [["transition/logic/turn/prefetch.ts", " || claim.isLongWindow", ""]],
+  "a long window delays a job with a deadline": [[ACK_DELAY, "attempt.hasDeadline ? 0 :", ""]],
+  "a long window exceeds 50 ms": [
+    ["features/worker/claim/prefetch-size.ts", "LONG_WINDOW_MS_MAX = 50", "LONG_WINDOW_MS_MAX = 99"],
+  ],
+  "a long delay holds later reports": [[ACK_DELAY, " && this.#endsAt <= now + delayMs", ""]],
+  "starts are announced late": [[ACK_DELAY, "ACK_DELAY_MS_MAX = 5", "ACK_DELAY_MS_MAX = 50"]],
+  "prefetched jobs wait for hung handlers": [[START_BUFFER, "if (isOnTime && ", "if (false && "]],
+  "prefetched jobs start after a blocked event loop": [[START_BUFFER, "now >= attempt.startBy ||", ""]],
+  "a free slot waits for a delayed completion": [
+    [TURN_LOOP, "if (hasSuccessor && ", "if ("],
+    [TURN_LOOP, "const wantsJobs = ", "const wantsJobs = !this.#local.ackDelay.isOn && "],
   ],
   "a logger gets an error whole": [
     ["core/support/logged-error.ts", "seen.add(thrown);", "if (depth === 0) return thrown;"],

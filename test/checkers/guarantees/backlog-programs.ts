@@ -11,17 +11,23 @@ const SLOTS = 12;
 /** Calls that may delete any job of a queue, and would therefore excuse every loss. */
 const BULK_DELETIONS = /^(?:drain|clean|removeJobs|cancelJobs)$/;
 
-/** The backlog gets one more worker, with default prefetch. */
+/** The backlog gets one more worker, with default prefetch. For even seeds, it is slow enough for a long window. */
 export function backlogProgram(target: Target, seed: number): Program {
   const program = programFor(target, seed, ["deadline", "expiry"]);
   const { int, oneOf } = new Draw(-seed, 1);
   const limits = oneOf(["deadline"], ["expireIn"], ["deadline", "expireIn"]);
+  const pace = seed % 2 === 0 ? 10 : 1;
   let limitMs = 0;
   const bulks = Array.from({ length: BULKS }, (_, bulk): Step => {
     // Less than a bulk takes.
-    limitMs += int(100, 400);
+    limitMs += pace * int(100, 400);
     const opts = { [oneOf(...limits)]: limitMs };
-    const job = (_: unknown, nth: number): JobSpec => ({ label: `b${bulk}-${nth}`, queue: "a", opts, ms: int(6, 14) });
+    const job = (_: unknown, nth: number): JobSpec => ({
+      label: `b${bulk}-${nth}`,
+      queue: "a",
+      opts,
+      ms: int(6 * pace, 14 * pace),
+    });
     return { do: "addBulk", jobs: Array.from({ length: JOBS / BULKS }, job) };
   });
   const worker: Step = { do: "work", worker: "backlog", queue: "a", options: { concurrency: SLOTS } };

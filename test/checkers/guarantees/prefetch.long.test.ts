@@ -4,12 +4,12 @@
  */
 
 import { expect, it } from "vitest";
-import type * as Api from "../../../src/index.ts";
 import { currentBuild } from "../../servers/upgrade/release.ts";
 import { Draw } from "../runner/draw.ts";
-import { memoryTarget, type Target } from "../runner/target.ts";
+import { memoryTarget } from "../runner/target.ts";
 import { checkAll, randomPrograms } from "./checker.ts";
 import type { JobSpec, Program, Step } from "./program.ts";
+import { watchingTurns } from "./watch-turns.ts";
 
 /** Many features turn prefetch off, so programs run until this many of them have prefetched. */
 const PREFETCHING_PROGRAMS_MIN = 6;
@@ -21,17 +21,16 @@ const LEAD_MS = 40;
 const BACKLOG_JOBS = 130;
 const BACKLOGS_MAX = 2;
 
-/** The values of one job in the reply of `TURN`. */
-const JOB_WIDTH = 8;
-
 /** A backlog has no lanes, or those that the programs' own jobs and actions use. */
 const BACKLOG_LANES = [[], ["free", "tenant-1", "tenant-2"]];
 
 const DISTANT_LIMITS = [{}, { concurrency: 500 }, { rate: { max: 100_000, duration: 1000 } }];
 
-function withBacklogs(program: Program): Program {
+/** `pace` multiplies the times of the backlogs. */
+function withBacklogs(program: Program, pace: number): Program {
+  const leadMs = pace * LEAD_MS;
   const { int, oneOf } = new Draw(-program.seed, 1);
-  const follows = ({ afterMs = 0 }: Step) => afterMs > LEAD_MS;
+  const follows = ({ afterMs = 0 }: Step) => afterMs > leadMs;
   const acts = program.steps.filter((step) => follows(step) && step.do !== "add" && step.do !== "work");
   const candidates = acts.length > 0 ? acts : program.steps.filter(follows);
   const chosen = Array.from({ length: BACKLOGS_MAX }, () => oneOf(...candidates));
@@ -44,13 +43,13 @@ function withBacklogs(program: Program): Program {
     const job = (_: unknown, nth: number): JobSpec => ({
       label: `b${at}-${nth}`,
       queue,
-      ms: int(6, 14),
+      ms: int(6 * pace, 14 * pace),
       ...optsOf(nth),
     });
     const jobs = Array.from({ length: BACKLOG_JOBS }, job);
     return [
-      { do: "addBulk", jobs, afterMs: (step.afterMs ?? 0) - LEAD_MS },
-      { ...step, afterMs: LEAD_MS },
+      { do: "addBulk", jobs, afterMs: (step.afterMs ?? 0) - leadMs },
+      { ...step, afterMs: leadMs },
     ];
   });
   const limits = oneOf(...DISTANT_LIMITS);
@@ -59,35 +58,28 @@ function withBacklogs(program: Program): Program {
   return { ...program, steps, setup: hasLimits ? program.setup : [setLimits] };
 }
 
-/** Calls `onPrefetch` with the number of jobs that each `TURN` claimed beyond its free slots. */
-function watching(target: Target, onPrefetch: (count: number) => void): Target {
-  const open: Target["open"] = (seed) => {
-    const store = target.open(seed);
-    const act = store.engine.act.bind(store.engine);
-    const watched: Api.Engine["act"] = async (command, keys, args) => {
-      const reply = await act(command, keys, args);
-      if (command === "TURN") onPrefetch(Math.max(0, (reply as string[][])[3].length / JOB_WIDTH - Number(args[2])));
-      return reply;
-    };
-    Object.assign(store.engine, { act: watched });
-    return store;
-  };
-  return { ...target, open };
-}
-
-it("random programs keep the guarantees in the middle of a prefetched backlog", { timeout: 7_200_000 }, async () => {
-  let prefetched = 0;
-  const target = watching(memoryTarget(currentBuild()), (count) => (prefetched += count));
-  let prefetchingPrograms = 0;
-  function* programs(): Iterable<Program> {
-    for (const program of randomPrograms(target, PROGRAMS_MAX)) {
-      if (prefetchingPrograms >= PREFETCHING_PROGRAMS_MIN && process.env["ECHOMQ_PROGRAMS"] === undefined) return;
-      yield withBacklogs(program);
+it.for([
+  { pace: 1, window: "short" },
+  { pace: 10, window: "long" },
+])(
+  "random programs keep the guarantees in the middle of a backlog with a $window window",
+  { timeout: 7_200_000 },
+  async ({ pace, window }) => {
+    let prefetched = 0;
+    const target = watchingTurns(memoryTarget(currentBuild()), (turn) => {
+      if (turn.isLongWindow === (window === "long")) prefetched += turn.prefetched.length;
+    });
+    let prefetchingPrograms = 0;
+    function* programs(): Iterable<Program> {
+      for (const program of randomPrograms(target, PROGRAMS_MAX)) {
+        if (prefetchingPrograms >= PREFETCHING_PROGRAMS_MIN && process.env["ECHOMQ_PROGRAMS"] === undefined) return;
+        yield withBacklogs(program, pace);
+      }
     }
-  }
-  await checkAll(programs(), target, () => {
-    if (prefetched >= SLOTS) prefetchingPrograms += 1;
-    prefetched = 0;
-  });
-  expect(prefetchingPrograms).toBeGreaterThanOrEqual(PREFETCHING_PROGRAMS_MIN);
-});
+    await checkAll(programs(), target, () => {
+      if (prefetched >= SLOTS) prefetchingPrograms += 1;
+      prefetched = 0;
+    });
+    expect(prefetchingPrograms).toBeGreaterThanOrEqual(PREFETCHING_PROGRAMS_MIN);
+  },
+);

@@ -13,6 +13,7 @@ import { TURN_ARG } from "../../../src/transition/positions.generated.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
 import type { Build } from "../../servers/upgrade/release.ts";
 import { RemoteEngine } from "../../support/worlds/remote-engine.ts";
+import { hasLongWindow } from "../guarantees/watch-turns.ts";
 import type { Action, Program, Version } from "./program.ts";
 
 const QUEUE = "q";
@@ -42,8 +43,8 @@ export interface History {
   readonly actions: (Action & { readonly doneAt: number; readonly resumedAt?: number })[];
   /** The jobs that the worker had claimed and not acknowledged when it crashed. */
   readonly orphans: Set<number | string>;
-  /** How many jobs the workers of each version have prefetched from lanes. */
-  readonly prefetched: Record<Version, number>;
+  /** How many jobs the workers of each version have prefetched from lanes, and how many with a long window. */
+  readonly prefetched: Record<Version | "long", number>;
   readonly violations: unknown[];
 }
 
@@ -74,12 +75,12 @@ function sharedStore(ports: ReturnType<typeof createTestPorts>, release: Build) 
 }
 
 /** Calls `onReply` with the number of jobs in lanes that each `TURN` has claimed beyond its free slots. */
-function countPrefetched(engine: RemoteEngine, onReply: (count: number) => void): void {
+function countPrefetched(engine: RemoteEngine, onReply: (count: number, isLong: boolean) => void): void {
   const act = engine.act.bind(engine);
   engine.act = async (command, keys, args) => {
     const reply = await act(command, keys, args);
     const jobs = command === "TURN" ? turnReply(reply).jobs.slice(Number(args[TURN_ARG.want])) : [];
-    onReply(jobs.filter(({ lane }) => lane !== "").length);
+    onReply(jobs.filter(({ lane }) => lane !== "").length, hasLongWindow(args));
     return reply;
   };
 }
@@ -89,7 +90,7 @@ export async function play(program: Program, release: Build, prefetch?: number):
   const ports = createTestPorts({ seed: program.seed });
   const { clock } = ports;
   const { store, releasedStore } = sharedStore(ports, release);
-  const prefetched = { current: 0, released: 0, served: 0 };
+  const prefetched = { current: 0, released: 0, served: 0, long: 0 };
   const history: History = { runs: [], actions: [], orphans: new Set(), prefetched, violations: [] };
   const startedAt = clock.now();
   const now = () => clock.now() - startedAt;
@@ -102,6 +103,7 @@ export async function play(program: Program, release: Build, prefetch?: number):
   const isLocal = program.latencyMs === 0 && !program.losesMessages;
   const queue = new QueueCore(QUEUE, leaseOf(isLocal ? store : remote("current")));
   const releasedQueue = new ReleasedQueue(QUEUE, leaseOf(remote("released")));
+  const hangMs = program.pace * HANG_MS;
   let hangsUntil = 0;
 
   const startWorker = (version: Version): { engine: RemoteEngine; worker: WorkerCore } => {
@@ -109,7 +111,10 @@ export async function play(program: Program, release: Build, prefetch?: number):
       latencyMs: program.latencyMs,
       losesMessages: program.losesMessages,
     });
-    countPrefetched(engine, (count) => (prefetched[version] += count));
+    countPrefetched(engine, (count, isLong) => {
+      prefetched[version] += count;
+      if (isLong) prefetched.long += count;
+    });
     const runs = new Map<string, Run>();
     const handler = async ({ id, data, lane = "" }: WorkerJob) => {
       if (engine.state === "closed") return await new Promise(() => {});
@@ -117,7 +122,7 @@ export async function play(program: Program, release: Build, prefetch?: number):
       runs.set(id, run);
       history.runs.push(run);
       await pause(program.jobs[Number(data)]?.ms ?? 1);
-      if (now() < hangsUntil) await pause(hangsUntil - now() + (Number(data) % HANG_MS || 0));
+      if (now() < hangsUntil) await pause(hangsUntil - now() + (Number(data) % hangMs || 0));
       run.endedAt = now();
     };
     const options = { concurrency: program.slots, lease: LEASE_MS, attempts: 1, ...(prefetch === 0 && { prefetch }) };
@@ -145,7 +150,7 @@ export async function play(program: Program, release: Build, prefetch?: number):
     rate: (lane) => queue.lane(lane).rate({ max: 100, duration: 1000 }),
     "default limit": () => queue.setLimits({ lanes: { concurrency: LIMIT } }),
     crash,
-    hang: async () => (hangsUntil = now() + HANG_MS),
+    hang: async () => (hangsUntil = now() + hangMs),
     "new lane": (lane) => queue.add("job", `new-${lane}`, { lane: `new-${lane}` }),
   };
   const perform = async (action: Action) => {
@@ -153,7 +158,7 @@ export async function play(program: Program, release: Build, prefetch?: number):
     await acts[action.kind](action.lane);
     const done = { ...action, doneAt: now() };
     if (action.kind !== "pause") return void history.actions.push(done);
-    await pause(PAUSE_MS);
+    await pause(program.pace * PAUSE_MS);
     history.actions.push({ ...done, resumedAt: now() });
     await queue.lane(action.lane).resume();
   };
@@ -162,7 +167,7 @@ export async function play(program: Program, release: Build, prefetch?: number):
   await queue.addBulk(program.jobs.map(({ lane }, data) => ({ name: "job", data, opts: lane === "" ? {} : { lane } })));
   const first = startWorker("current");
   const fleet = [first, startWorker(program.secondWorker)];
-  await Promise.all([...program.actions.map(perform), clock.advance(RUN_MS_MAX)]);
+  await Promise.all([...program.actions.map(perform), clock.advance(program.pace * RUN_MS_MAX)]);
   history.violations.push(...(await checkInvariants(store, QUEUE)));
   const { pending, active, dead } = await queue.getJobCounts();
   if (pending + active + dead > 0) history.violations.push({ left: { pending, active, dead } });

@@ -29,6 +29,6 @@ beforeAll(async () => {
   release = await releasedBuild(LATEST_RELEASE);
 }, BUILD_MS_MAX);
 
-it.each(numberedSeeds(2 * ACTIONS.length))("program %i keeps the rules", async (seed) => {
+it.each(numberedSeeds(3 * ACTIONS.length))("program %i keeps the rules", async (seed) => {
   await checkSeeds([seed], release);
 });

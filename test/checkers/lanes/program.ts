@@ -34,6 +34,8 @@ export interface Program {
   /** The first worker is current, and is the one that can crash. */
   readonly secondWorker: Version;
   readonly slots: number;
+  /** Multiplies the times of jobs and actions. At {@link SLOW_PACE}, current workers prefetch with a long window. */
+  readonly pace: number;
   readonly latencyMs: number;
   readonly losesMessages: boolean;
   readonly actions: readonly Action[];
@@ -41,11 +43,13 @@ export interface Program {
 
 const JOBS = 900;
 
+export const SLOW_PACE = 10;
+
 /** Actions start once prefetch has reached its full size, and end before the backlog does. */
 const FIRST_ACTION_MS = 200;
 const LAST_ACTION_MS = 320;
 
-/** Consecutive seeds start with each action in turn. */
+/** Consecutive seeds start with each action in turn. Every third such round is slow. */
 export function programOf(seed: number): Program {
   const { int, oneOf } = new Draw(seed, 1);
   const lanes = Array.from({ length: oneOf(3, 4, 6, 12, 300) }, (_, at) => `tenant-${at}`);
@@ -54,15 +58,17 @@ export function programOf(seed: number): Program {
   if (int(0, 2) === 0) weights[""] = 1;
   const round = Object.entries(weights).flatMap(([lane, weight]) => Array<string>(weight).fill(lane));
   const kinds = [ACTIONS[seed % ACTIONS.length], ...Array.from({ length: int(0, 2) }, () => oneOf(...ACTIONS))];
+  const pace = Math.floor(seed / ACTIONS.length) % 3 === 2 ? SLOW_PACE : 1;
   return {
     seed,
+    pace,
     weights,
-    jobs: Array.from({ length: JOBS }, (_, at) => ({ lane: round[at % round.length], ms: int(10, 30) })),
+    jobs: Array.from({ length: JOBS }, (_, at) => ({ lane: round[at % round.length], ms: int(10 * pace, 30 * pace) })),
     secondWorker: oneOf<Version>("current", "released", "served"),
     slots: int(14, 20),
     latencyMs: oneOf(0, 0, 1),
     losesMessages: int(0, 2) === 0,
     // Each action has a lane of its own, so that its rule needs no exception for the others.
-    actions: kinds.map((kind, at) => ({ kind, atMs: int(FIRST_ACTION_MS, LAST_ACTION_MS), lane: lanes[at] })),
+    actions: kinds.map((kind, at) => ({ kind, atMs: pace * int(FIRST_ACTION_MS, LAST_ACTION_MS), lane: lanes[at] })),
   };
 }

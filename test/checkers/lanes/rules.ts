@@ -1,12 +1,11 @@
 /** What prefetch in lanes must not change. Each rule returns a sentence for every case that breaks it. */
 
 import { type History, LIMIT, type Run } from "./player.ts";
-import type { Action, Program } from "./program.ts";
+import { type Action, type Program, SLOW_PACE } from "./program.ts";
 
-/** A job that was prefetched before a new limit may start this much later, if its worker misses the message. */
-const START_WINDOW_MS = 20;
+/** A prefetched job may start this much later, even after a new limit if its worker misses the message. */
+const startWindowMs = ({ pace }: Program) => (pace === SLOW_PACE ? 150 : 20);
 
-const EXTRA_WAIT_MS_MAX = 20;
 const SHARE_MARGIN = 0.03;
 
 /** More jobs than two workers hold, and far fewer than a round of the longest ring. */
@@ -53,7 +52,7 @@ function eachJobRunsOnce({ program, history }: Facts): string[] {
 }
 
 function limitsHold({ program, history }: Facts): string[] {
-  const slackMs = program.latencyMs + (program.losesMessages ? START_WINDOW_MS : 0);
+  const slackMs = program.latencyMs + (program.losesMessages ? startWindowMs(program) : 0);
   return actionsOf(history, "limit", "order", "default limit").flatMap(({ kind, lane, doneAt }) => {
     const runs = runsIn(history, lane);
     const runningAt = (time: number) =>
@@ -68,7 +67,7 @@ function limitsHold({ program, history }: Facts): string[] {
 function limitedLanesAreAcknowledgedAtOnce({ program, history }: Facts): string[] {
   return actionsOf(history, "limit", "order", "rate", "default limit").flatMap(({ lane, doneAt }) =>
     runsIn(history, lane)
-      .filter(({ startedAt }) => startedAt > doneAt + START_WINDOW_MS)
+      .filter(({ startedAt }) => startedAt > doneAt + startWindowMs(program))
       // It may have to wait for one of the two calls in flight.
       .filter(({ endedAt = 0, acknowledgedAt = 0 }) => acknowledgedAt - endedAt > 4 * program.latencyMs)
       .map(
@@ -78,13 +77,15 @@ function limitedLanesAreAcknowledgedAtOnce({ program, history }: Facts): string[
   );
 }
 
-function newLanesWaitLittleLonger({ history, control }: Facts): string[] {
+function newLanesWaitLittleLonger({ program, history, control }: Facts): string[] {
   return actionsOf(history, "new lane").flatMap(({ lane }) => {
     const [at, without] = [history, control ?? history].map(
       (one) => runsIn(one, `new-${lane}`)[0]?.startedAt ?? Number.NaN,
     );
     const hasCrashed = [history, control].some((one) => one?.orphans.has(`new-${lane}`));
-    return hasCrashed || at - without <= EXTRA_WAIT_MS_MAX ? [] : [`A new lane started at ${at}, not at ${without}.`];
+    return hasCrashed || at - without <= startWindowMs(program)
+      ? []
+      : [`A new lane started at ${at}, not at ${without}.`];
   });
 }
 
@@ -118,9 +119,9 @@ function noLaneLosesItsTurn({ program, history }: Facts): string[] {
 }
 
 function eachVersionPrefetchesLanes({ program, history: { prefetched } }: Facts): string[] {
-  return (["current", program.secondWorker] as const)
+  return (["current", program.pace === SLOW_PACE ? "long" : program.secondWorker] as const)
     .filter((version) => !(prefetched[version] > 0))
-    .map((version) => `No ${version} worker prefetched a job, so the program shows nothing.`);
+    .map((version) => `No prefetch was "${version}", so the program shows nothing.`);
 }
 
 function theQueueEndsEmptyAndSound({ history }: Facts): string[] {

@@ -1,4 +1,4 @@
-/** Prefetch for handlers of 10 to 30 ms: what it saves, and that a program sees no difference. */
+/** Prefetch for handlers of about 20 and 200 ms: what it saves, and that a program sees no difference. */
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { QueueEventsCore } from "../../../../../src/features/event/queue-events.ts";
@@ -19,11 +19,16 @@ const WARM_MS = 250;
 
 const START_WINDOW_MS = 20;
 
+/** Multiplies the handlers' times, and the tests' own. The slow one reaches the longest window. */
+let pace: number;
+const SLOW_PACE = 10;
+
 let world: PrefetchFixture;
 let listener: QueueEventsCore | undefined;
 beforeEach(() => {
   world = new PrefetchFixture();
   listener = undefined;
+  pace = 1;
 });
 afterEach(async () => {
   await listener?.close();
@@ -32,7 +37,8 @@ afterEach(async () => {
 });
 
 const upTo = (count: number) => Array.from({ length: count }, (_, index) => index);
-const ordinary = (_job: WorkerJob) => world.pause(10 + Math.floor(world.ports.random() * 21));
+const ordinary = (_job: WorkerJob) => world.pause(10 * pace + Math.floor(world.ports.random() * (20 * pace + 1)));
+const advance = (ms: number) => world.advance(pace * ms);
 const turns = () => world.engine.sent("TURN");
 const rowsOf = (letter: string) =>
   turns().reduce((sum, { args }) => sum + (args.includes(letter) ? Number(args[args.indexOf(letter) + 1]) : 0), 0);
@@ -64,11 +70,23 @@ async function listen() {
 
 /** Runs a backlog until the worker holds prefetched jobs, and returns their IDs. */
 async function untilPrefetched(ids: readonly string[], { worker, times }: ReturnType<typeof work>): Promise<string[]> {
-  await world.advance(WARM_MS);
-  for (let left = 20; left > 0 && worker.health().buffered < 3; left--) await world.advance(1);
+  await advance(WARM_MS);
+  for (let left = 20; left > 0 && worker.health().buffered < 3; left--) await advance(1);
   const waiting = ids.filter((id) => !times.has(id)).slice(0, worker.health().buffered);
   expect(waiting.length).toBeGreaterThanOrEqual(3);
   return waiting;
+}
+
+/** Runs the backlog, which must keep its order. */
+async function expectSharedCalls(longestDelayMs: number, jobsPerCall = 4): Promise<void> {
+  const { times } = work();
+  await advance(WARM_MS);
+  const before = { turns: turns().length, runs: world.runs.length };
+  await advance(WARM_MS);
+  expect((world.runs.length - before.runs) / (turns().length - before.turns)).toBeGreaterThan(jobsPerCall);
+  await advance(WARM_MS);
+  expect(world.runs.map(({ data, token }) => [data, token])).toEqual(upTo(JOBS).map((data) => [data, 1]));
+  expect(Math.max(...[...times.values()].map(({ end, ack }) => ack - end))).toBe(longestDelayMs);
 }
 
 describe.each<[string, () => Promise<unknown>]>([
@@ -81,14 +99,7 @@ describe.each<[string, () => Promise<unknown>]>([
   test("shares each call among four jobs, keeps their order and acknowledges within 5 ms", async () => {
     await setUp();
     await world.addMany(JOBS);
-    const { times } = work();
-    await world.advance(WARM_MS);
-    const before = { turns: turns().length, runs: world.runs.length };
-    await world.advance(WARM_MS);
-    expect((world.runs.length - before.runs) / (turns().length - before.turns)).toBeGreaterThan(4);
-    await world.advance(WARM_MS);
-    expect(world.runs.map(({ data, token }) => [data, token])).toEqual(upTo(JOBS).map((data) => [data, 1]));
-    expect(Math.max(...[...times.values()].map(({ end, ack }) => ack - end))).toBe(ACK_DELAY_MS_MAX);
+    await expectSharedCalls(ACK_DELAY_MS_MAX);
   });
 });
 
@@ -176,93 +187,117 @@ test("a rate limit that is reached lets exactly its maximum start in each window
   expect(world.runs).toHaveLength(400);
 });
 
-test("a new tight limit recalls the prefetched jobs", async () => {
-  const busy = work();
-  const waiting = await untilPrefetched(await world.addMany(JOBS), busy);
-  await world.queue.setLimits({ rate: { max: 1, duration: "1m" } });
-  const started = world.runs.length;
-  await world.advance(1000);
-  expect(world.runs.length).toBeLessThanOrEqual(started + waiting.length + 1);
-  expect(await world.counts()).toMatchObject({ active: 0, pending: JOBS - world.runs.length });
-});
-
-test.each<[string, () => Promise<unknown>, number]>([
-  ["drain()", () => world.queue.drain(), 0],
-  ["a pause of their name", () => world.queue.lane("@job").pause(), 0],
-  ["a rate for their name", () => world.queue.setLimits({ names: { job: { max: 1, duration: "1m" } } }), 1],
-  ["a rate for the queue", () => world.queue.setLimits({ rate: { max: 1, duration: "1m" } }), 1],
-])("prefetched jobs do not start after %s", async (call, act, allowed) => {
-  await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data })));
-  const { worker } = work();
-  await world.advance(WARM_MS);
-  for (let left = 20; left > 0 && worker.health().buffered < 3; left--) await world.advance(1);
-  expect(worker.health().buffered).toBeGreaterThanOrEqual(3);
-  const started = world.runs.length;
-  await act();
-  await world.advance(1000);
-  expect(world.runs).toHaveLength(started + allowed);
-  const { pending, active } = await world.queue.getJobCounts();
-  expect([pending, active]).toEqual([call === "drain()" ? 0 : JOBS - world.runs.length, 0]);
-});
-
-test("a handler that asks the queue to back off keeps the prefetched jobs from starting", async () => {
-  await world.addMany(JOBS);
-  let startedBefore = 0;
-  const { worker } = work(async (job) => {
-    await ordinary(job);
-    if (startedBefore > 0 || world.elapsedMs < WARM_MS || worker.health().buffered < 3) return;
-    startedBefore = world.runs.length;
-    throw new RateLimitError(60_000);
+describe.each<[string, object]>([
+  ["plain", {}],
+  ["in lanes", { lane: "a" }],
+])("jobs of 200 ms that are %s", (_, opts) => {
+  test("share each call among four, keep their order and are acknowledged within 50 ms", async () => {
+    pace = SLOW_PACE;
+    await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data, opts })));
+    await expectSharedCalls(SLOW_PACE * ACK_DELAY_MS_MAX);
   });
-  await world.advance(3 * WARM_MS);
-  expect(world.runs).toHaveLength(startedBefore);
 });
 
-test("a new lane gets its turn after the prefetched jobs at the latest", async () => {
-  const busy = work();
-  const waiting = await untilPrefetched(await world.addMany(JOBS), busy);
-  const started = world.runs.length;
-  await world.add({ data: "lane", lane: "a" });
-  await world.advance(100);
-  expect(world.started.slice(started, started + waiting.length + 3)).toContain("lane");
+test("awaited jobs of 40 ms keep the short window, in which they still share calls", async () => {
+  pace = 2;
+  const ids = await world.addMany(JOBS);
+  for (const id of ids) await world.engine.store.command(["HSET", `emq:{${QUEUE}}:job:${id}`, "wait", "0"]);
+  await expectSharedCalls(ACK_DELAY_MS_MAX, 1.5);
 });
 
-test("a new lane waits for only the prefetched jobs and one turn of a lane with a backlog", async () => {
-  await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data, opts: { lane: "busy" } })));
-  const { worker } = work();
-  await world.advance(WARM_MS);
-  const started = world.runs.length;
-  const { buffered } = worker.health();
-  await world.add({ data: "quiet", lane: "quiet" });
-  await world.advance(20);
-  expect(world.started.slice(started, started + buffered + 2)).toContain("quiet");
-});
+describe.each([1, SLOW_PACE])("with handlers of %i times 20 ms", (factor) => {
+  beforeEach(() => {
+    pace = factor;
+  });
 
-test("no job starts after a remote pause() resolves, although the worker misses the message", async () => {
-  await world.addMany(JOBS);
-  world.supervise(ordinary, { concurrency: SLOTS }, 1);
-  await world.advance(WARM_MS);
-  expect(world.bufferedMax).toBeGreaterThan(0);
-  const remote = new QueueCore(QUEUE, { engine: world.engine, release: async () => {} });
-  const startedAtPause = remote.pause().then(() => world.runs.length);
-  await world.advance(1000);
-  expect(world.runs).toHaveLength(await startedAtPause);
-  expect(await world.counts()).toMatchObject({ active: 0, pending: JOBS - world.runs.length });
-});
+  test("a new tight limit recalls the prefetched jobs", async () => {
+    const busy = work();
+    const waiting = await untilPrefetched(await world.addMany(JOBS), busy);
+    await world.queue.setLimits({ rate: { max: 1, duration: "1m" } });
+    const started = world.runs.length;
+    await advance(1000);
+    expect(world.runs.length).toBeLessThanOrEqual(started + waiting.length + 1);
+    expect(await world.counts()).toMatchObject({ active: 0, pending: JOBS - world.runs.length });
+  });
 
-test("a crash costs the prefetched jobs no attempt and no crash, and reruns only the last 5 ms of work", async () => {
-  const busy = work(ordinary, { lease: 2000, attempts: 1 });
-  const waiting = await untilPrefetched(await world.addMany(JOBS), busy);
-  world.engine.setState("closed");
-  const crashedAt = world.elapsedMs;
-  const safe = [...busy.times].filter(([, { end }]) => end < crashedAt - ACK_DELAY_MS_MAX).map(([id]) => id);
-  const reruns: WorkerJob[] = [];
-  world.workerOn(world.otherEngine(), (job) => void reruns.push(job), { lease: 2000, attempts: 1 });
-  await world.advance(6000);
-  expect(reruns.filter(({ id }) => safe.includes(id))).toEqual([]);
-  const counters = reruns.filter(({ id }) => waiting.includes(id)).map(({ attempt, crashes }) => [attempt, crashes]);
-  expect(counters).toEqual(waiting.map(() => [1, 0]));
-  expect(await world.counts()).toMatchObject({ completed: JOBS, dead: 0 });
+  test.each<[string, () => Promise<unknown>, number]>([
+    ["drain()", () => world.queue.drain(), 0],
+    ["a pause of their name", () => world.queue.lane("@job").pause(), 0],
+    ["a rate for their name", () => world.queue.setLimits({ names: { job: { max: 1, duration: "1m" } } }), 1],
+    ["a rate for the queue", () => world.queue.setLimits({ rate: { max: 1, duration: "1m" } }), 1],
+  ])("prefetched jobs do not start after %s", async (call, act, allowed) => {
+    await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data })));
+    const { worker } = work();
+    await advance(WARM_MS);
+    for (let left = 20; left > 0 && worker.health().buffered < 3; left--) await advance(1);
+    expect(worker.health().buffered).toBeGreaterThanOrEqual(3);
+    const started = world.runs.length;
+    await act();
+    await advance(1000);
+    expect(world.runs).toHaveLength(started + allowed);
+    const { pending, active } = await world.queue.getJobCounts();
+    expect([pending, active]).toEqual([call === "drain()" ? 0 : JOBS - world.runs.length, 0]);
+  });
+
+  test("a handler that asks the queue to back off keeps the prefetched jobs from starting", async () => {
+    await world.addMany(JOBS);
+    let startedBefore = 0;
+    const { worker } = work(async (job) => {
+      await ordinary(job);
+      if (startedBefore > 0 || world.elapsedMs < pace * WARM_MS || worker.health().buffered < 3) return;
+      startedBefore = world.runs.length;
+      throw new RateLimitError(60_000);
+    });
+    await advance(3 * WARM_MS);
+    expect(world.runs).toHaveLength(startedBefore);
+  });
+
+  test("a new lane gets its turn after the prefetched jobs at the latest", async () => {
+    const busy = work();
+    const waiting = await untilPrefetched(await world.addMany(JOBS), busy);
+    const started = world.runs.length;
+    await world.add({ data: "lane", lane: "a" });
+    await advance(100);
+    expect(world.started.slice(started, started + waiting.length + 3)).toContain("lane");
+  });
+
+  test("a new lane waits for only the prefetched jobs and one turn of a lane with a backlog", async () => {
+    await world.queue.addBulk(upTo(JOBS).map((data) => ({ name: "job", data, opts: { lane: "busy" } })));
+    const { worker } = work();
+    await advance(WARM_MS);
+    const started = world.runs.length;
+    const { buffered } = worker.health();
+    await world.add({ data: "quiet", lane: "quiet" });
+    await advance(20);
+    expect(world.started.slice(started, started + buffered + 2)).toContain("quiet");
+  });
+
+  test("no job starts after a remote pause() resolves, although the worker misses the message", async () => {
+    await world.addMany(JOBS);
+    world.supervise(ordinary, { concurrency: SLOTS }, 1);
+    await advance(WARM_MS);
+    expect(world.bufferedMax).toBeGreaterThan(0);
+    const remote = new QueueCore(QUEUE, { engine: world.engine, release: async () => {} });
+    const startedAtPause = remote.pause().then(() => world.runs.length);
+    await advance(1000);
+    expect(world.runs).toHaveLength(await startedAtPause);
+    expect(await world.counts()).toMatchObject({ active: 0, pending: JOBS - world.runs.length });
+  });
+
+  test("a crash costs the prefetched jobs no attempt and no crash, and reruns only the last window of work", async () => {
+    const busy = work(ordinary, { lease: 2000, attempts: 1 });
+    const waiting = await untilPrefetched(await world.addMany(JOBS), busy);
+    world.engine.setState("closed");
+    const crashedAt = world.elapsedMs;
+    const safe = [...busy.times].filter(([, { end }]) => end < crashedAt - pace * ACK_DELAY_MS_MAX).map(([id]) => id);
+    const reruns: WorkerJob[] = [];
+    world.workerOn(world.otherEngine(), (job) => void reruns.push(job), { lease: 2000, attempts: 1 });
+    await advance(6000);
+    expect(reruns.filter(({ id }) => safe.includes(id))).toEqual([]);
+    const counters = reruns.filter(({ id }) => waiting.includes(id)).map(({ attempt, crashes }) => [attempt, crashes]);
+    expect(counters).toEqual(waiting.map(() => [1, 0]));
+    expect(await world.counts()).toMatchObject({ completed: JOBS, dead: 0 });
+  });
 });
 
 describe("a listener", () => {

@@ -3,21 +3,25 @@
 import { expect, test } from "vitest";
 import { QueueEventsCore } from "../../../../../src/features/event/queue-events.ts";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
+import { watchTurns } from "../../../../checkers/guarantees/watch-turns.ts";
 import { QUEUE } from "../worker-fixture.ts";
 import { PrefetchFixture } from "./prefetch-fixture.ts";
 
 const JOBS = 40;
 const SEEDS = Array.from({ length: 60 }, (_, index) => index + 1);
 
-function drawWorkload(seed: number) {
+/** Handlers of about 200 ms need many slots and runs before they prefetch. */
+const SLOW = { jobs: 150, slots: 12, seeds: SEEDS.slice(0, 12) };
+
+function drawWorkload(seed: number, isSlow: boolean) {
   const { random } = createTestPorts({ seed });
   const below = (bound: number) => Math.floor(random() * bound);
   const oneIn = (count: number) => below(count) === 0;
   // Concurrent handlers and crashes make the order a race even without prefetch, so only end states are compared.
-  const isSerial = seed % 3 !== 0;
+  const isSerial = !isSlow && seed % 3 !== 0;
   const [hasLanes, hasPriorities, hasDedup, hasExpiry] = [oneIn(6), oneIn(4), oneIn(4), isSerial && oneIn(6)];
   const slowActions = isSerial ? ["none", "cancel", "remove", "add", "replace"] : ["none", "crash"];
-  const jobs = Array.from({ length: JOBS }, (_, index) => ({
+  const jobs = Array.from({ length: isSlow ? SLOW.jobs : JOBS }, (_, index) => ({
     opts: {
       ...(hasLanes && oneIn(2) ? { lane: `lane${below(3)}` } : {}),
       ...(hasPriorities && oneIn(2) ? { priority: 1 + below(3) } : {}),
@@ -25,21 +29,25 @@ function drawWorkload(seed: number) {
       ...(hasExpiry && oneIn(3) ? { expireIn: 50 + 100 * below(4) } : {}),
     },
     failures: oneIn(8) ? 1 + below(2) : 0,
-    action: oneIn(10) ? slowActions[below(slowActions.length)] : undefined,
+    action: oneIn(isSlow ? 100 : 10) ? slowActions[below(slowActions.length)] : undefined,
     blocks: oneIn(2),
     target: index + 1 + below(4),
+    ms: isSlow ? 100 + below(200) : 0,
   }));
   const limits = {
     ...(isSerial && oneIn(6) ? { rate: { max: 10 + below(20), duration: 3_600_000 } } : {}),
     ...(oneIn(8) ? { concurrency: 1 + below(3) } : {}),
   };
-  return { isSerial, jobs, limits, concurrency: isSerial ? 1 : 1 + below(8), listens: isSerial && oneIn(6) };
+  const concurrency = isSerial ? 1 : (isSlow ? SLOW.slots : 1) + below(8);
+  return { isSerial, jobs, limits, concurrency, listens: isSerial && oneIn(6) };
 }
 
-async function run(seed: number, prefetch: number) {
-  const { isSerial, jobs, limits, concurrency, listens } = drawWorkload(seed);
+async function run(seed: number, prefetch: number, isSlow: boolean) {
+  const { isSerial, jobs, limits, concurrency, listens } = drawWorkload(seed, isSlow);
   const world = new PrefetchFixture();
   const { queue } = world;
+  let hasUsedLongWindow = false;
+  watchTurns(world.engine.store, (turn) => (hasUsedLongWindow ||= turn.isLongWindow && turn.prefetched.length > 0));
   if (Object.keys(limits).length > 0) await queue.setLimits(limits);
   const added = await queue.addBulk(jobs.map(({ opts }, data) => ({ name: "job", data, opts })));
   const ids = added.map(({ id }) => id);
@@ -65,7 +73,7 @@ async function run(seed: number, prefetch: number) {
       if (plan.action === "crash") return "crash";
       if (plan.action !== undefined) return runSlowly(plan);
       if (attempt <= plan.failures) throw new Error("planned failure");
-      return undefined;
+      return isSlow ? world.pause(plan.ms) : undefined;
     },
     { prefetch, concurrency, attempts: 2, backoff: 3000 },
   );
@@ -82,15 +90,23 @@ async function run(seed: number, prefetch: number) {
   await events?.close();
   await world.closeAll();
   expect(await world.violations()).toEqual([]);
-  return { outcome, hasPrefetched: world.bufferedMax > concurrency };
+  return { outcome, hasPrefetched: isSlow ? hasUsedLongWindow : world.bufferedMax > concurrency };
 }
 
-test("prefetch does not change the outcome of a random workload", async () => {
-  let prefetching = 0;
-  for (const seed of SEEDS) {
-    const { outcome, hasPrefetched } = await run(seed, 256);
-    expect(outcome, `seed ${seed}`).toEqual((await run(seed, 0)).outcome);
-    if (hasPrefetched) prefetching += 1;
-  }
-  expect(prefetching).toBeGreaterThan(SEEDS.length / 3);
-}, 60_000);
+test.each([
+  { handlers: "quick", seeds: SEEDS },
+  { handlers: "slow", seeds: SLOW.seeds },
+])(
+  "prefetch does not change the outcome of a random workload with $handlers handlers",
+  async ({ handlers, seeds }) => {
+    const isSlow = handlers === "slow";
+    let prefetching = 0;
+    for (const seed of seeds) {
+      const { outcome, hasPrefetched } = await run(seed, 256, isSlow);
+      expect(outcome, `seed ${seed}`).toEqual((await run(seed, 0, isSlow)).outcome);
+      if (hasPrefetched) prefetching += 1;
+    }
+    expect(prefetching).toBeGreaterThan(seeds.length / 3);
+  },
+  60_000,
+);
