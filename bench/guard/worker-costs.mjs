@@ -30,7 +30,7 @@ export const WORKER_ROWS = {
   "workers-backlog": {},
   "workers-alone": ALONE,
   "workers-slow-200-slots": { handlerMs: 200, concurrency: 200, warmUp: 600, jobs: 1200 },
-  "workers-slow-20-slots": { handlerMs: 200, warmUp: 50, jobs: 400 },
+  "workers-slow-20-slots": { handlerMs: 200 },
   "workers-limited-lanes": { limits: { lanes: { concurrency: 5 } }, warmUp: 50, jobs: 400 },
   "workers-alone-on-10": { ...ALONE, workers: 10 },
   "workers-awaited": { ...ALONE, isAwaited: true, warmUp: 50, jobs: 100 },
