@@ -14,7 +14,7 @@
 import { expect, it } from "vitest";
 import { FlowProducer } from "../../../src/index.ts";
 import { openWorld } from "../../support/worlds/test-world.ts";
-import { bulkPages } from "../../unit/integrations/dashboard/bulk-fixture.ts";
+import { bulkPages, COLLEAGUE } from "../../unit/integrations/dashboard/bulk-fixture.ts";
 import type { Seeded } from "../runner/checker.ts";
 import { Draw } from "../runner/draw.ts";
 import { runnerOf } from "../runner/runner.ts";
@@ -81,12 +81,12 @@ async function play({ seed }: Seeded): Promise<void> {
       world.connection.command(["HMGET", `emq:{q}:job:${id}`, "state", "attempts", "withdrawn", "finished_at"]);
     return new Map(await Promise.all(ids.map(async (id) => [id, JSON.stringify(await read(id))] as const)));
   }
-  async function openDialog([change, state]: (typeof ACTIONS)[number]) {
+  async function openDialog([change, state]: (typeof ACTIONS)[number], choices = {}) {
     const filter = { ...(state && { state }), ...(chance(0.4) && { lane: oneOf("a", "b") }) };
     const listed = chance(0.3)
       ? (await get("jobs", { queue: "q", ...filter })).jobs.filter(() => chance(0.7))
       : undefined;
-    const dialog = await open({ change, filter, selected: listed });
+    const dialog = await open({ change, filter, selected: listed }, choices);
     return { ...dialog, change, seen: await snapshot(), runsBefore: runs.length };
   }
 
@@ -127,7 +127,7 @@ async function play({ seed }: Seeded): Promise<void> {
 
   // Both confirm at once, while a worker runs the jobs and they die again.
   await work(120_000);
-  const together = [await openDialog(ACTIONS[0]), await openDialog(ACTIONS[0])];
+  const together = [await openDialog(ACTIONS[0]), await openDialog(ACTIONS[0], COLLEAGUE)];
   runs.length = 0;
   world.worker("q", fail);
   await Promise.all([...together.map(({ confirm }) => confirm()), world.clock.advance("3s")]);

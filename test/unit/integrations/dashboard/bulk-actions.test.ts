@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { FlowProducer, type JobOptions, UnrecoverableError } from "../../../../src/index.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
-import { bulkPages } from "./bulk-fixture.ts";
+import { bulkPages, COLLEAGUE } from "./bulk-fixture.ts";
 
 async function setup(options = {}) {
   const world = openWorld({ checkedQueue: "q" });
@@ -126,12 +126,33 @@ describe("a retry", () => {
     const [id] = await add(1);
     world.worker("q", fail);
     await world.drain();
-    const [mine, theirs] = [await open(DEAD), await open(DEAD)];
+    const [mine, theirs] = [await open(DEAD), await open(DEAD, COLLEAGUE)];
     const before = world.clock.now();
     await theirs.confirm();
     await world.drain();
     expect([world.clock.now(), await mine.confirm()]).toEqual([before, 0]);
     expect(runs).toEqual([id, id]);
+  });
+
+  it("lets no colleague in between its comparison and its write", async () => {
+    const { world, add, open, runs, fail } = await setup();
+    const [id] = await add(1);
+    world.worker("q", fail);
+    await world.drain();
+    const [mine, theirs] = [await open(DEAD), await open(DEAD, COLLEAGUE)];
+    const { connection } = world;
+    const act = connection.act.bind(connection);
+    let colleague: Promise<number> | undefined;
+    connection.act = async (command, keys, args) => {
+      if (command === "FEDIT" && colleague === undefined) {
+        colleague = theirs.confirm();
+        await world.clock.settle();
+      }
+      return await act(command, keys, args);
+    };
+    const done = await mine.confirm();
+    await world.clock.advance("1s");
+    expect([done, await colleague, runs]).toEqual([1, 0, [id, id]]);
   });
 
   it("counts no selected job that has run since the list showed it", async () => {

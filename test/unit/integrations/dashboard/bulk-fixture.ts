@@ -8,6 +8,9 @@ import { pageOf } from "./page-of.ts";
 
 const HOME = "http://localhost/";
 
+/** All dialogs share one page here, which takes an equal request for a repeat. This choice sets one apart. */
+export const COLLEAGUE: BulkChoices = { messages: "discard" };
+
 export async function bulkPages(world: TestWorld, options: Partial<DashboardOptions> = {}) {
   const dashboards = [0, 1].map(() => pageOf(world, undefined, options));
   const network = { requests: 0, losesReply: false };
