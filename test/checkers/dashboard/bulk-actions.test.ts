@@ -13,6 +13,7 @@
 
 import { expect, it } from "vitest";
 import { FlowProducer } from "../../../src/index.ts";
+import type { Output } from "../../../ui/dashboard/api.ts";
 import { openWorld } from "../../support/worlds/test-world.ts";
 import { bulkPages, COLLEAGUE } from "../../unit/integrations/dashboard/bulk-fixture.ts";
 import type { Seeded } from "../runner/checker.ts";
@@ -67,7 +68,7 @@ async function play({ seed }: Seeded): Promise<void> {
       queueName: "q",
       children: [{ name: "mail", queueName: "q", opts: options() }],
     });
-    ids.push(flow.job.id, flow.children![0]!.job.id);
+    ids.push(flow.job.id, flow.children[0]!.job.id);
   }
   async function work(ms: number) {
     const worker = world.worker("q", fail);
@@ -84,7 +85,7 @@ async function play({ seed }: Seeded): Promise<void> {
   async function openDialog([change, state]: (typeof ACTIONS)[number], choices = {}) {
     const filter = { ...(state && { state }), ...(chance(0.4) && { lane: oneOf("a", "b") }) };
     const listed = chance(0.3)
-      ? (await get("jobs", { queue: "q", ...filter })).jobs.filter(() => chance(0.7))
+      ? ((await get("jobs", { queue: "q", ...filter })) as Output<"jobs">).jobs.filter(() => chance(0.7))
       : undefined;
     const dialog = await open({ change, filter, selected: listed }, choices);
     return { ...dialog, change, seen: await snapshot(), runsBefore: runs.length };

@@ -240,7 +240,7 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's forms", whyNoChromi
     await page.getByLabel("Select this page").check();
     await press("Cancel 3 selected");
     await press("Cancel 3 jobs");
-    await press("Close");
+    await press("Stop");
     await press("Add job");
     await eventually(async () => held.length).toBe(1);
     await held[0]!.continue();

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { FlowProducer, type JobOptions, UnrecoverableError } from "../../../../src/index.ts";
+import type { Output } from "../../../../ui/dashboard/api.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
 import { bulkPages, COLLEAGUE } from "./bulk-fixture.ts";
 
@@ -51,7 +52,7 @@ describe.each(["remove", "cancel"] as const)("%s", (change) => {
     const root = await flows.add({ name: "root", queueName: "top", children: [middle] });
     const easy = await flows.add({ name: "easy", queueName: "top", children: [leaf({ onFailure: "ignore" })] });
     const hidden = await flows.add({ name: "root", queueName: "hidden", children: [leaf()] });
-    const ids = [root.job.id, root.children![0]!.job.id, easy.job.id];
+    const ids = [root.job.id, root.children[0]!.job.id, easy.job.id];
     const { tally, confirm } = await open({ change, filter: { state: "pending", lane: "a" } });
     expect(ids.map((id) => kindsOf(tally)[id])).toEqual(["parent_dies", "parent_dies", "parent_goes_on"]);
     expect(tally.affected).toContainEqual({ kind: "parent_dies", id: ids[1], queue: "top", lane: "b" });
@@ -170,7 +171,7 @@ describe("a retry", () => {
   it("of a parent names its dead child, and leaves one that a colleague has run", async () => {
     const { world, queue, open, runs, fail, flows } = await setup();
     const { children } = await flows.add({ name: "top", queueName: "q", children: [{ name: "leaf", queueName: "q" }] });
-    const child = children![0]!.job.id;
+    const child = children[0]!.job.id;
     world.worker("q", fail);
     await world.drain();
     const parents = { change: "retry", filter: { state: "dead", name: "top" } } as const;
@@ -189,8 +190,9 @@ it("counts in pages, without the jobs that arrive meanwhile", { tags: "slow" }, 
   const { world, add, get } = await setup();
   await add(1001);
   const input = { queue: "q", state: "pending" };
-  const { count, cursor, until } = await get("count", input);
+  const read = (more = {}) => get("count", { ...input, ...more }) as Promise<Output<"count">>;
+  const { count, cursor, until } = await read();
   world.clock.shift(5);
   await add(3);
-  expect([count, (await get("count", { ...input, cursor, countedAt: until.countedAt })).count]).toEqual([1000, 1]);
+  expect([count, (await read({ cursor, countedAt: until.countedAt })).count]).toEqual([1000, 1]);
 });

@@ -24,7 +24,7 @@ export function pageOf(
   async function bulk({ change, ...scope }: { change: string; [name: string]: unknown }) {
     const isCancel = change === "cancel";
     const input = isCancel ? scope : { ...scope, change };
-    const counted = await get(isCancel ? "cancelCount" : "count", input);
+    const counted = (await get(isCancel ? "cancelCount" : "count", input)) as { until?: object };
     return "code" in counted
       ? counted
       : await post(isCancel ? "cancelJobs" : "bulk", { ...input, until: counted.until });
