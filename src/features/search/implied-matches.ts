@@ -19,7 +19,7 @@ import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
 import type { PageSource } from "../job/job-page.ts";
 import { impliedLane, impliedTags, type JobRules } from "../job/job-rules.ts";
 import { type StandardSchema, validated } from "../payload/schema.ts";
-import { type JobFilter, matches } from "./job-filter.ts";
+import { type JobFilter, matches, withParsedTimes } from "./job-filter.ts";
 import type { JobSummary } from "./job-summary.ts";
 
 /** How a queue derives a job's lane and tags. */
@@ -117,7 +117,7 @@ export class ImpliedMatches {
 
   /** Like {@link matches}, for several jobs. It reads the data of those that need it. */
   async select<Job extends Pick<JobSummary, "id"> & Partial<JobSummary>>(jobs: readonly Job[]): Promise<Job[]> {
-    const filter = this.#filter;
+    const filter = withParsedTimes(this.#filter);
     if (!this.mayLackLane && !this.mayLackTag) return jobs.filter((job) => matches(job, filter));
     const { engine, queue: queueName } = this.#source;
     const others = { ...filter, lane: undefined, tag: undefined };

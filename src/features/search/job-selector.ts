@@ -10,7 +10,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import type { SetEnds } from "../command/set-ends.ts";
 import type { ListedState } from "../command/state-names.ts";
 import { ImpliedMatches, type MatchSource } from "./implied-matches.ts";
-import { type JobFilter, matchesFailure, matchesSteps, matchesWait } from "./job-filter.ts";
+import { type JobFilter, matchesFailure, matchesSteps, matchesWait, withParsedTimes } from "./job-filter.ts";
 import { type Candidate, type JobSummary, readCandidate } from "./job-summary.ts";
 import { payloadContains, shownJson } from "./payload-match.ts";
 import { withWait } from "./scheduled-waits.ts";
@@ -59,11 +59,12 @@ export class SummarySelector implements Selector<JobSummary> {
 
   async select(ids: readonly string[], states: readonly ListedState[]): Promise<JobSummary[]> {
     this.scanned += Math.max(1, ids.length);
-    const { payload, waitKind, dueBy } = this.filter;
+    const filter = withParsedTimes(this.filter);
+    const { payload, waitKind, dueBy } = filter;
     const needsWait = (waitKind ?? dueBy) !== undefined;
     const select = async (found: Candidate): Promise<JobSummary[]> => {
       const job = needsWait ? await withWait(this.source.engine, this.#keys, found.job) : found.job;
-      if (!matchesWait({ ...found, job }, this.filter)) return [];
+      if (!matchesWait({ ...found, job }, filter)) return [];
       return payload === undefined || payloadContains(await this.#payloadText(job.id), payload) ? [job] : [];
     };
     const found = (await Promise.all((await this.#candidates(ids, states)).map(select))).flat();
