@@ -16,6 +16,7 @@ import { baseKey } from "../../../protocol/key.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { signalListKey } from "../../../transition/store/keys.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
+import type { JobPlace } from "../../command/job-place.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import { decodeFfailReply } from "../../command/reply/flow/ffail.generated.ts";
 import { Flows } from "../commands/flow-commands.ts";
@@ -98,6 +99,21 @@ export function deliverAll(engine: Engine, queue: string): Promise<DeliveryPass>
  */
 export function flushSignals(engine: Engine, queue: string): Promise<void> {
   return deliverUpwards(queue, (name) => deliverAll(engine, name).catch(() => NOTHING));
+}
+
+/**
+ * Call it right behind a command that may delete a job, so that both share a round trip. Returns what takes the place
+ * of {@link flushSignals} once that command has replied.
+ *
+ * The read can overtake the command, for example while a script is loaded. So an empty signal list counts only if the
+ * same read finds the job gone.
+ */
+export function prepareFlush(engine: Engine, { id, queueName }: JobPlace): () => Promise<void> {
+  const keys = new QueueKeys(queueName);
+  const found = engine.command(["EXISTS", keys.row(id), signalListKey(keys.base)]).catch(() => undefined);
+  return async () => {
+    if ((await found) !== 0) await flushSignals(engine, queueName);
+  };
 }
 
 /**

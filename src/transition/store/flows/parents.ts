@@ -18,6 +18,11 @@ export function countExtraParents(s: Server, row: Bytes): number {
   return s.call("HLEN", parentsKey(row));
 }
 
+/** Whether a job's first parent, which is in the same queue, is gone, and the job has no other. */
+export function isOrphan(s: Server, row: Bytes, parentRow: Bytes): boolean {
+  return s.call("EXISTS", parentRow, parentsKey(row)) === 0;
+}
+
 export function hasExtraParent(s: Server, row: Bytes, parent: Bytes, childId: Bytes): boolean {
   return s.call("HEXISTS", parentsKey(row), fieldOf(parent, childId)) === 1;
 }

@@ -21,8 +21,10 @@ async function overlap(flow: (fail: () => never) => Code, retry: Retry, stallAt:
   const [stalled, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const act = engine.act.bind(engine);
   const spy = vi.spyOn(engine, "act").mockImplementation(async (...call) => {
-    const [command, , [step = ""]] = call;
-    const isWrite = command === "FEDIT" && RETRY_STEPS.includes(step);
+    const [command, , [step = "", valueCount]] = call;
+    // A single retry starts with this call, so it has chosen nothing yet. For a plain job, it is the only one.
+    const isFirstCall = step === "plain" && valueCount === "1";
+    const isWrite = command === "FEDIT" && RETRY_STEPS.includes(step) && !isFirstCall;
     if (stallAt === "listing" ? command !== "PLAINJOBS" : !isWrite) return await act(...call);
     spy.mockRestore();
     const reply = stallAt === "reply" ? await act(...call) : undefined;
@@ -66,11 +68,17 @@ it.each([
 });
 
 it.each([
-  ["a plain job", plain],
+  ["a workflow", workflow],
   ["a parent", parent],
 ] as const)("two single retries run %s once", async (_, flow) => {
   const retry: Retry = (queue, id) => queue.retry(id);
   expect(await overlap(flow, retry, "write")).toEqual({ outcome: "not_dead", afterBoth: 2, afterThird: 3 });
+});
+
+it("two single retries at once run a plain job once", async () => {
+  const { queue, run, settled } = loggedShop({ flow: () => Promise.reject(new Error("HTTP 503")) });
+  const id = await run();
+  expect(await settled(Promise.all([queue.retry(id), queue.retry(id)]))).toEqual(["ok", "not_dead"]);
 });
 
 it("a bulk retry leaves a parent alone that has run since it was found to have children", async () => {

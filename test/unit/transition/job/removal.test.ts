@@ -93,6 +93,20 @@ it.each([
   expect(await q.states(A, PARENT)).toEqual(["absent", state]);
 });
 
+it.each([
+  ["no other", [], 0],
+  ["a further one", ["HSET", `job:${A}:parents`, B, "fp\0other"], 1],
+  ["one of that ID in another queue", ["HSET", `job:${A}`, "parent_queue", "other"], 1],
+] as const)("cleaning a child whose parent is gone, and that has %s", async (_, link, signals) => {
+  const q = new JobScene();
+  await q.addFlow();
+  await q.act("REMOVE", { id: PARENT });
+  if (link.length > 0) await q.command(...link);
+  await q.act("CLEAN", { state: "pending", ids: [A, "fail"] });
+  expect(await q.states(A)).toEqual(["absent"]);
+  expect(await q.command("LLEN", "flow:outbox")).toEqual(signals);
+});
+
 it("draining a required child in a backoff fails its parent", async () => {
   const q = new JobScene();
   await q.addFlow();
