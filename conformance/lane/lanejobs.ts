@@ -19,4 +19,21 @@ export const lanejobsScenarios: readonly ScenarioDraft[] = [
       same(await t.engine.act("LANEJOBS", [active, base], ["a", "1"]), -1, "the reply above the bound");
     },
   },
+  {
+    name: "queue_jobs",
+    contract: "A queue's snapshot has the jobs of the given states in all lanes, also those off the ring.",
+    async run(t) {
+      const [loose, paused, onRing, dead] = [t.id(), t.id(), t.id(), await t.dead()];
+      await t.jobs.enqueue(t.queue, loose, "p");
+      await t.lanes.enqueue(t.queue, "a", { id: paused, payload: "p" });
+      await t.lanes.pause(t.queue, "a");
+      await t.lanes.enqueue(t.queue, "b", { id: onRing, payload: "p" });
+      const { active, base } = new QueueKeys(t.queue);
+      const list = (...args: string[]) => t.engine.act("LANEJOBS", [active, base], ["", ...args]);
+      same(await list("3"), [loose, onRing, paused], "the unfinished jobs");
+      same(await list("4", "dead", "pending"), [dead, loose, onRing, paused], "the jobs of two states");
+      same(await list("1", "dead"), [dead], "the dead jobs");
+      same(await list("2"), -1, "the reply above the bound");
+    },
+  },
 ];

@@ -191,6 +191,8 @@ export interface RestShape {
     | "edit"
     | "cycle";
   readonly words?: readonly string[];
+  /** What errors call an argument that is none of the words. */
+  readonly name?: string;
 }
 
 /** The call form of a command. */
@@ -3735,11 +3737,29 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     ],
     moreKeys: [],
     args: [
-      { name: "group", kind: "name" },
+      { name: "group", kind: "name", empty: true },
       { name: "most", kind: "integer", min: 1, max: 10000 },
     ],
     optional: [],
-    uses: ["awaiting", "g:<group>:pending", "schedule"],
+    rest: {
+      kind: "words",
+      name: "state",
+      words: ["pending", "scheduled", "awaiting_children", "active", "dead", "completed"],
+    },
+    uses: [
+      "awaiting",
+      "completed",
+      "dead",
+      "g:<group>:pending",
+      "gactive",
+      "glimit",
+      "meta",
+      "paused",
+      "pending",
+      "rest",
+      "ring",
+      "schedule",
+    ],
   },
   LANES: {
     plane: "lane",
@@ -4800,7 +4820,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     moreKeys: ["active", "schedule", "awaiting", "dead", "completed"],
     args: [],
     optional: [],
-    rest: { kind: "words", words: ["completed", "failed", "lanes"] },
+    rest: { kind: "words", name: "counter", words: ["completed", "failed", "lanes"] },
     uses: [
       "g:<group>:pending",
       "gactive",

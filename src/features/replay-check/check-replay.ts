@@ -5,17 +5,16 @@ import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
 import type { DurationInput } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { isValidId } from "../../protocol/id.ts";
 import { NAME_DEFAULT } from "../../protocol/shared-values.ts";
-import { jobKey } from "../../transition/store/keys.ts";
+import { jobIdPages } from "../command/job-id-pages.ts";
 import { isUnfinished } from "../command/job-place.ts";
-import { keyPages } from "../command/key-pages.ts";
 import type { Mismatch } from "../job/blocked-state.ts";
 import { definitionFor, withDefinition } from "../job/definition.ts";
 import { readMarks } from "../job/job-marks.ts";
 import type { QueueCore } from "../queue/queue.ts";
 import { CONTEXT, type QueueContext } from "../queue/queue-context.ts";
 import type { PayloadMap } from "../queue/queue-options.ts";
+import { IdSet } from "../search/id-set.ts";
 import type { RunSlot } from "../steps/hosting.ts";
 import { HandlerTable } from "../worker/handler/handler-table.ts";
 import type { Handler, Handlers } from "../worker/handler/handler-types.ts";
@@ -131,15 +130,11 @@ export async function replayWorkflows<Payloads extends PayloadMap<Payloads>>(
   };
 }
 
-/** Scans the job hashes, because a job that changes its state meanwhile could be missed in the state sets. */
+/** Yields each unfinished job once. */
 async function* jobIds({ engine, keys }: QueueContext): AsyncGenerator<string[]> {
-  const prefix = jobKey(keys.base, "");
-  const seen = new Set<string>();
-  for await (const page of keyPages(engine, prefix)) {
-    const ids = page
-      // The ID is copied, because a slice would keep its whole key in memory.
-      .map((key) => key.slice(prefix.length).split("").join(""))
-      .filter((id) => isValidId(id) && !seen.has(id) && seen.add(id));
+  const seen = new IdSet();
+  for await (const page of jobIdPages(engine, keys)) {
+    const ids = page.filter((id) => seen.add(id));
     while (ids.length > 0) yield ids.splice(0, JOBS_AT_ONCE);
   }
 }

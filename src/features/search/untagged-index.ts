@@ -1,12 +1,12 @@
 /** Builds a queue's index of jobs without tags (docs/protocol/jobs.md). From then on, the server keeps it up. */
 
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { isValidId } from "../../protocol/id.ts";
 import { UNTAGGED_FIELD } from "../../protocol/key-names.ts";
-import { jobKey, untaggedIndexKey } from "../../transition/store/keys.ts";
+import { untaggedIndexKey } from "../../transition/store/keys.ts";
+import { jobIdPages } from "../command/job-id-pages.ts";
 import { readEach, readFields } from "../command/job-place.ts";
-import { keyPages } from "../command/key-pages.ts";
 import { QueueKeys, type QueuePlace } from "../command/queue-keys.ts";
+import { LISTED_STATES } from "../command/state-names.ts";
 
 /** Members of the index. They vanish with it, so an index that was deleted is built again. */
 const [STARTED, COMPLETE] = ["started", "complete"];
@@ -36,17 +36,15 @@ export async function hasUntaggedIndex(place: QueuePlace, mayBuild: boolean): Pr
   }
 }
 
-/** Scans the job hashes, because a job can move from a set that is yet to be read to one that has been. */
 async function build({ engine, queue: queueName }: QueuePlace, isMarked: boolean): Promise<boolean> {
-  const { base, meta } = new QueueKeys(queueName);
-  const [index, prefix] = [untaggedIndexKey(base), jobKey(base, "")];
+  const keys = new QueueKeys(queueName);
+  const index = untaggedIndexKey(keys.base);
   if (!isMarked) {
     await engine.command(["ZREM", index, COMPLETE]);
-    await engine.command(["HSET", meta, UNTAGGED_FIELD, "1"]);
+    await engine.command(["HSET", keys.meta, UNTAGGED_FIELD, "1"]);
   }
   await engine.command(["ZADD", index, "0", STARTED]);
-  for await (const keys of keyPages(engine, prefix)) {
-    const ids = keys.map((key) => key.slice(prefix.length)).filter(isValidId);
+  for await (const ids of jobIdPages(engine, keys, LISTED_STATES)) {
     const fields = await readEach(ids, (id) => readFields(engine, { id, queueName }, "tags"));
     const entries = ids.flatMap((id, at) => (fields[at]?.[0] === undefined ? ["0", `\0${id}`] : []));
     if (entries.length > 0) await engine.command(["ZADD", index, ...entries]);

@@ -21,6 +21,7 @@ const withDeferredKey: Downgrade = (_, keys) => ({ keys: keys.toSpliced(2, 0, `$
 const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
   // One line per command, in alphabetical order.
   DTRIM: (args) => args.slice(0, 1),
+  LANEJOBS: (args) => (args[0] === "" ? undefined : args),
   PADJUST: withDeferredKey,
   PERMIT: withDeferredKey,
   POFFER: withDeferredKey,

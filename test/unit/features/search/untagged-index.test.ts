@@ -22,6 +22,12 @@ function setup(extra = {}) {
   const count = () => queue.cancelJobs(filter, { dryRun: true });
   /** Makes one command fail. */
   const refuse = (name: string, code: "permission" | "disconnected") => {
+    // Only a queue that is too large for a snapshot is scanned.
+    const act = world.connection.act.bind(world.connection);
+    if (name === "SCAN")
+      vi.spyOn(world.connection, "act").mockImplementation(async (...call) =>
+        call[0] === "LANEJOBS" ? -1 : await act(...call),
+      );
     const command = world.connection.command.bind(world.connection);
     return vi.spyOn(world.connection, "command").mockImplementation(async (words) => {
       if (words[0] === name) throw new EchoMQError(code, "refused");
