@@ -6,7 +6,7 @@ import { Badge, Card, Empty, Heading, Notice } from "../../component/surfaces.ts
 import { type Column, Table } from "../../component/table.tsx";
 import { type Input, type Output, useRead, viewer } from "../api.ts";
 import { Field, submitted } from "../dialog.tsx";
-import { number, plural } from "../format.ts";
+import { number, plural, withLocalTimes } from "../format.ts";
 import { FilterTabs, JobLink, Loaded, Pager, StateBadge, Time } from "../parts.tsx";
 import { go, href, useView } from "../route.ts";
 import { type Group, type Summary, type Tenant, totalOf } from "../tenant-summary.ts";
@@ -97,11 +97,13 @@ function Queues({ tenant, summary }: { tenant: Tenant; summary: Summary }) {
 
 /** The reason of an unfinished job quotes its error, except that of a step that is only retrying. */
 function Reason({ reason, activity, error, state, retryingStep, blocked, isOwed }: Job) {
-  const text = reason || activity;
+  const text = reason ? withLocalTimes(reason) : activity;
+  const showsError = error && (state === "dead" || (retryingStep && !blocked));
+  if (!(text || showsError || isOwed)) return <span class="muted">–</span>;
   return (
     <div>
       {text && <div class={reason ? "" : "activity"}>{text}</div>}
-      {error && (state === "dead" || (retryingStep && !blocked)) && <div class="toned bad">{error}</div>}
+      {showsError && <div class="toned bad">{error}</div>}
       {isOwed && <small>An undo or a shield has added this job.</small>}
     </div>
   );

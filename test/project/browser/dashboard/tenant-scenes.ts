@@ -33,6 +33,7 @@ export function playTenant(place: Place): void {
     await press("Show");
     await stage("tenant-open", "Mailbox full", "It has been blocked since");
     expect(await listed(page)).toEqual(["blocked", "bounce", "order", "send"]);
+    expect(await page.locator("main").innerText()).not.toMatch(/T\d\d:[\d:.]+Z/);
     await follow("Stuck (2)");
     await expect.poll(() => listed(page)).toEqual(["blocked", "bounce"]);
     await follow("Finished");
