@@ -44,7 +44,7 @@ async function groupsOf(
     examined,
     total: found.reduce((sum, { leftOut }) => sum + leftOut, examined),
     groupCount: groups.length,
-    groups: groups.sort((a, b) => b.count - a.count).slice(0, GROUPS_MAX),
+    groups: groups.sort((a, b) => b.count - a.count || a.cause.localeCompare(b.cause)).slice(0, GROUPS_MAX),
     isWhole: counts.every(({ isWhole }) => isWhole),
     isCounting: counts.some(({ isCounting }) => isCounting),
   };

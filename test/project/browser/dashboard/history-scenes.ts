@@ -128,14 +128,14 @@ export function playHistory(place: Place): void {
   });
 
   it("retries once, although the reply is lost and another page is out of date", async () => {
-    const { world, ledger, run, open, page, see, press, stage } = await setup();
+    const { world, ledger, network, run, open, page, see, press, stage } = await setup();
     const url = `${await open()}/#/job?queue=shop&id=${await run("order")}`;
     const late = await newPage();
     for (const each of [page, late]) {
       await each.goto(url);
       await controls(each).press("Retry");
     }
-    await page.route("**/changeJob", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    network.losesReply = true;
     await press("Retry job");
     await see("Your change may have been applied");
     // It dies again.

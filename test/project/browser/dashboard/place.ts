@@ -13,7 +13,7 @@ import { SILENT } from "../../../support/silent-logger.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { until } from "../../../support/until.ts";
 import { openWorld } from "../../../support/worlds/test-world.ts";
-import { serve, stagesOf } from "./site.ts";
+import { loseReply, serve, stagesOf } from "./site.ts";
 
 /** The part of a test world that a real server can stand in for. Only a test world has a `clock`. */
 export type Store = Pick<TestWorld, "queue" | "worker" | "drain" | "advance"> &
@@ -38,12 +38,19 @@ export async function enter({ name, newPage, servers, mount = serve, authorize =
     (shown: Page) =>
     (title: string, ...texts: string[]) =>
       stagesOf(shown)(`${name}-${title}`, ...texts);
+  const network = { losesReply: false };
   function openDashboard(options: Partial<DashboardOptions>): Promise<string> {
     const dashboard = createDashboard({ connection: world.connection, authorize, onAction() {}, ...options });
     onTestFinished(() => dashboard.close());
-    return mount(dashboard.node);
+    return mount((request, response) => {
+      if (request.method === "POST" && network.losesReply) {
+        network.losesReply = false;
+        loseReply(response);
+      }
+      dashboard.node(request, response);
+    });
   }
-  return { world, page, openDashboard, stagesOn, stage: stagesOn(page) };
+  return { world, page, network, openDashboard, stagesOn, stage: stagesOn(page) };
 }
 
 /** Its history is in SQLite. Time cannot be advanced here, so `advance` promotes the jobs that would become due. */

@@ -11,7 +11,7 @@ import type { Page } from "playwright-core";
 import { expect, it, onTestFinished } from "vitest";
 import { ACTIONS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
 import { handlersOf, type Play, SCENES, type Shop } from "./action-scenes.ts";
-import { serve } from "./site.ts";
+import { loseReply, serve } from "./site.ts";
 
 /** Where the actions are played. */
 interface Stage {
@@ -133,9 +133,7 @@ async function operatorOf({ newPage, url, options, mount = serve }: Stage) {
     if (!isAction && network.isStale) return void response.writeHead(503).end();
     if (isAction && network.losesReply) {
       Object.assign(network, { losesReply: false, isStale: true });
-      const writeHead = response.writeHead.bind(response);
-      const end = response.end.bind(response);
-      Object.assign(response, { writeHead: () => response, write: () => true, end: () => writeHead(504) && end() });
+      loseReply(response);
     } else if (isAction) network.isStale = false;
     dashboard.node(request, response);
   }, page);

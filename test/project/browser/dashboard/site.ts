@@ -1,7 +1,7 @@
 /** Opens a dashboard in Chromium. Any page error or CSP violation fails the test. */
 
 import { once } from "node:events";
-import { createServer, type RequestListener, request } from "node:http";
+import { createServer, type RequestListener, request, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import axe from "axe-core";
 import { type Browser, chromium, type Page } from "playwright-core";
@@ -29,6 +29,13 @@ export async function behindProxy(target: string): Promise<string> {
     incoming.pipe(upstream).on("error", () => outgoing.destroy());
   });
   return origin + prefix;
+}
+
+/** Replaces the reply by a gateway's timeout, once the dashboard has done its work. */
+export function loseReply(response: ServerResponse): void {
+  const writeHead = response.writeHead.bind(response);
+  const end = response.end.bind(response);
+  Object.assign(response, { writeHead: () => response, write: () => true, end: () => writeHead(504) && end() });
 }
 
 /** The hash of `body {}`, which Playwright adds for a screenshot in Firefox. */

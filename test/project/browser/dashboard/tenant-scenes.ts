@@ -73,9 +73,10 @@ export function playTenant(place: Place): void {
     await submit("Resume lane");
     await world.drain();
     await press("Cancel all jobs");
-    await stage("tenant-cancel", "schedulers keep adding jobs");
-    await submit("Cancel jobs");
-    await stage("tenant-spared", "Spared 1 job", "An undo or a shield has added this job.");
+    await stage("tenant-cancel", "schedulers keep adding jobs", "This skips 1 job");
+    expect(await page.getByRole("button", { name: "Cancel 0 of 1 job" }).isDisabled()).toBe(true);
+    await press("Close");
+    await see("An undo or a shield has added this job.");
 
     await world.advance("61m");
     await press("Erase tenant");
@@ -83,7 +84,7 @@ export function playTenant(place: Place): void {
     await stage("tenant-erased", "The tenant was erased.", "No jobs in memory");
     expect(ledger).toEqual(["charge acme", "charge globex", "refund acme"]);
     await follow("Activity");
-    await stage("tenant-activity", "Incomplete", "Cancel 0 jobs of a tenant", "Pause tenant", "Lane: acme");
+    await stage("tenant-activity", "Incomplete", "Pause tenant", "Lane: acme");
   });
 
   it("offers force only after an erasure has left jobs, and lists what that gave up", async () => {
@@ -107,7 +108,7 @@ export function playTenant(place: Place): void {
     await world.drain();
     await page.goto(`${home}/#/jobs?queue=mail&state=scheduled&lane=acme`);
     await page.getByRole("button", { name: /^Cancel all/ }).click();
-    await see("This spares 1 job that an undo or a shield has added.");
+    await see("Also cancel 1 job whose undos or refunds then never run");
     await press("Close");
     await page.getByRole("link", { name: /^refund/ }).click();
     await press("Remove");

@@ -126,8 +126,8 @@ it("the counts, the metrics and the Failures page tell the causes apart", async 
   expect(retrying.groups).toEqual([]);
   expect(blocked.groups).toMatchObject([
     { cause: "Error: mail is down", count: 1, stoppedCount: 1, steps: ["mail"] },
-    { cause: "The deployed code does not match the steps", count: 1, stoppedCount: 0 },
     { cause: "Error: ship is down", count: 1, stoppedCount: 0, steps: ["ship"] },
+    { cause: "The deployed code does not match the steps", count: 1, stoppedCount: 0 },
   ]);
   expect(await get("count", group("Error: ship is down"))).toMatchObject({ count: 1 });
 });
