@@ -310,7 +310,11 @@ export const FAULTS = {
   "a message follows an answer to its race": [["features/steps/operator/decided-waits.ts", "racing.push(name)", ""]],
   "a message follows a timeout": [["features/steps/operator/decided-waits.ts", "dueAt <= now", "false"]],
   "End sleep ends every timer": [
-    ["features/recovery/end-timer.ts", "[...moved, entryChange(", '[["due", String(now)], entryChange('],
+    [
+      "features/recovery/end-timer.ts",
+      "[...moved, entryChange(",
+      "[...[...journal.entries].flatMap(([n, e]) => hasTimer(e, now) ? [entryChange(n, { ...e, dueAt: now })] : []), entryChange(",
+    ],
   ],
   // Erasing a tenant.
   "an erasure leaves the children": [["features/across/erasure-pass.ts", "await this.#visit(children.flat());", ""]],

@@ -83,11 +83,11 @@ export function generateProgram(seed: number): Program {
     dialog,
     stages: [[[work(false)]], ...draw.times(1, 2, () => draw.times(1, 3, () => draw.times(1, 3, node)))],
     hasHook: draw.chance(0.3),
-    hasChildren: draw.chance(0.3),
+    hasChildren: draw.chance(dialog === "rerun" ? 0.7 : 0.2),
     polls: draw.chance(dialog === "end sleep" ? 0.6 : 0.1),
     sharesNames,
     at: draw.oneOf(draw.int(1, 12), draw.int(1, 40), isAtPause ? 5 : draw.int(1, 150)) + 0.25,
-    hesitation: draw.oneOf(0, 0, 4, 12),
+    hesitation: draw.oneOf(0, dialog === "message" ? 25 : 0, 4, 12),
     // A wait that only the next run starts could take a message with a shared name.
     isPaused: !sharesNames && draw.chance(),
     isStopped: draw.chance(0.25),
