@@ -10,12 +10,11 @@ import { isRejectedFor } from "../../core/engine/rejection-reason.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { baseKey, jobKey, queueKey } from "../../protocol/key.ts";
+import { PLACEHOLDER_ID } from "../../protocol/shared-values.ts";
 
 /** A key stays listed for longer than the views wait between two reads. */
 const LISTED_MS = 30_000;
 const KEYS_MAX = 5;
-
-const ABSENT_ID = "JOB00000000000";
 
 const queueOf = (key: string): string => /^emq:\{([^}]+)\}:/.exec(key)?.[1] ?? "";
 
@@ -39,7 +38,12 @@ export class DamagedKeys {
         // A script does not say which key it has failed at. `SREAD` reads one job's steps, and the others read many.
         this.#note(baseKey(queue));
         if (name !== "SREAD") return reply;
-        return engine.act(name, keys.with(0, bytesOf(jobKey(queue, ABSENT_ID))), args.with(0, ABSENT_ID), isLast);
+        return engine.act(
+          name,
+          keys.with(0, bytesOf(jobKey(queue, PLACEHOLDER_ID))),
+          args.with(0, PLACEHOLDER_ID),
+          isLast,
+        );
       });
     };
     this.engine = withMember(withMember(engine, "command", command), "act", act);
