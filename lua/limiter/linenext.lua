@@ -21,7 +21,7 @@ function(a,b,c,d)if d==2 and#b==1 then b=b[1]S("ZADD",a,c,b)if S("ZRANGE",a,"-1"
 function(a,b)return S("HEXISTS",a.."meta","max")==1 or b and(S("HEXISTS",a.."meta","lane_max")==1 or redis.call("TYPE",a.."rate").ok=="hash"and(S("HEXISTS",a.."rate","d"..b)==1 or S("HEXISTS",a.."rate","n")==1))end,
 function(a)a=a.."wake"if S("EXISTS",a)==0 then S("LTRIM",a,0,62)S("LPUSH",a,"1")end end,
 function(a,b,c,d)local e=not c and a.."limited:started:"..b or a.."limited:jobs:"..b..":"..c d=-S("ZREM",e,d)if d~=0 then S("ZADD",a.."limited",math.max(0,s[12](a,b)+d),b)end if c and S("ZCARD",e)==0 then S("ZREM",a.."limited:lanes:"..b,c)end end,
-function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest",a.."resumed")>0 and (
+function(a,b)local c=a.."wake"if not b or S("EXISTS",c)==1 or S("EXISTS",a.."pending",a.."ring")==0 then return end if S("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)if redis.call("TYPE",a.."rest").ok=="zset"and (
 function(a,b)local c=S("ZSCORE",a.."rest",b)return not c and 0 or tonumber(c)end)(a,"")>(T or s[3]())then return true end local b=S("HGET",a.."meta","concurrency")if b then b=b and s[2](b,0,9007199254740991)and tonumber(b)or 0 if b>0 and redis.call("TYPE",a.."active").ok=="zset"and S("ZCARD",a.."active")>=b then return true end end return false end)(a)then return end if S("EXISTS",c)==0 then S("LTRIM",c,0,62)S("LPUSH",c,"1")end end,
 function(a,b)local c=S("ZSCORE",a.."limited",b)if c then return math.max(0,math.floor(tonumber(c)*1+0.5))else return 0 end end,

@@ -154,8 +154,8 @@ function resolve(entry: ClaimFeature, earlier: Feature[], spec: Spec, expect: Ex
   const hooks = Object.fromEntries(
     Object.entries<string>({ ...entry.hooks }).map(([hook, name]) => [hook, callOf(name, HOOKS[hook])]),
   );
-  // What must exist for `isBlocked` to be asked.
-  const blocker = parent?.blocker ?? { field, keys: keys.map(({ name }) => name) };
+  // What must exist for `isBlocked` to be asked. Every add pays for each key here.
+  const blocker = parent?.blocker ?? { field, keys: keys.slice(0, 1).map(({ name }) => name) };
   expect(
     !hooks["isBlocked"]?.includes("value") || blocker.keys.length === 0,
     "only a meta field gives isBlocked a value",

@@ -1,3 +1,3 @@
 """A digest of all transitions. Generated from lua/ by `npm run generate`. Do not edit."""
 
-REVISION = b"5a0f431755068346"
+REVISION = b"ae2e5c55b5b33381"

@@ -11,11 +11,11 @@ import { queueKey } from "./keys.ts";
 import { readSetting } from "./settings.ts";
 
 /** What event subscribers add to {@link countSettings}, which is more than all the rest together. */
-export const LISTENERS_WEIGHT = 7;
+export const LISTENERS_WEIGHT = 5;
 
 /** Whether a count of {@link countSettings} may include the mark of a backlog of history. */
 export function mayBeBehind(found: number): boolean {
-  return (found >= LISTENERS_WEIGHT ? found - LISTENERS_WEIGHT : found) >= 3;
+  return (found >= LISTENERS_WEIGHT ? found - LISTENERS_WEIGHT : found) >= 2;
 }
 
 /** Counts `meta` and the keys that can block claims or adds, and checks for event subscribers in the same command. */
@@ -26,12 +26,8 @@ export function countSettings(s: Server, base: Bytes): number {
     "EXISTS",
     queueKey(base, "meta"),
     queueKey(base, "rest"),
-    queueKey(base, "resumed"),
     behind,
     behind,
-    behind,
-    listeners,
-    listeners,
     listeners,
     listeners,
     listeners,
@@ -42,7 +38,7 @@ export function countSettings(s: Server, base: Bytes): number {
 
 /** Whether {@link isLimited} can be true. */
 export function mayBeLimited(s: Server, base: Bytes): boolean {
-  return s.call("EXISTS", queueKey(base, "meta"), queueKey(base, "rest"), queueKey(base, "resumed")) > 0;
+  return s.call("EXISTS", queueKey(base, "meta"), queueKey(base, "rest")) > 0;
 }
 
 /** Whether a feature other than the pause blocks all claims. It may run after writes. */
@@ -58,8 +54,8 @@ export const ADD_SETTING = layout(["order", "tenancy", "untagged", "paused", "co
 
 /** Whether a queue with these settings needs a wake-up signal: it has none, and is neither paused nor limited. */
 export function needsSignal(s: Server, base: Bytes, wake: Bytes, settings: (Bytes | false)[]): boolean {
-  const found = s.call("EXISTS", wake, wake, wake, queueKey(base, "rest"), queueKey(base, "resumed"));
-  if (found > 2 || settings[ADD_SETTING.paused] !== false) return false;
+  const found = s.call("EXISTS", wake, wake, queueKey(base, "rest"));
+  if (found > 1 || settings[ADD_SETTING.paused] !== false) return false;
   if (found > 0) return !isLimited(s, base);
   const value0 = settings[ADD_SETTING.concurrency];
   if (value0 !== false && isAtCeiling(s, base, value0)) return false;

@@ -32,7 +32,7 @@ function markOf(s: Server, count: number, ms: number): Bytes {
   return ms > 0 ? `${KEPT_BY_AGE}${s.text(count)}` : KEPT_BY_COUNT;
 }
 
-/** Returns the mark of a job that a policy retains when it completes. */
+/** Returns the mark of a job that a policy retains when it completes. @cold */
 export function completedMark(s: Server, policy: RetentionPolicy): Bytes {
   return policy.doneFrom === FROM_QUEUE ? KEPT_BY_QUEUE : markOf(s, policy.doneCount, policy.doneMs);
 }
