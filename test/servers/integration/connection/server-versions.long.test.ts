@@ -1,7 +1,7 @@
 /** Client features that the conformance suite does not cover, on the oldest and newest supported servers. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { groupStates } from "../../../../src/features/stream/stream-group.ts";
+import { groupStates, StreamGroup } from "../../../../src/features/stream/stream-group.ts";
 import { EventStream, exportQueues, importQueues, Queue, Worker } from "../../../../src/index.ts";
 import { CONDA_SERVERS, condaServer } from "../../../support/server/conda-server.ts";
 import { nativeModule, whyNoNative } from "../../../support/server/native-module.ts";
@@ -17,6 +17,16 @@ describe.each(Object.keys(CONDA_SERVERS) as (keyof typeof CONDA_SERVERS)[])("%s"
     const { url: connection } = await ownServer(await condaServer(name));
     await everydayUse(connection);
     expect(await groupStates(openEngine({ connection }), "emq:{mail}:stream:paid")).toMatchObject([{ name: "g" }]);
+  });
+
+  it("counts the lag of a group that joins a stream at its end", async () => {
+    const { url: connection } = await ownServer(await condaServer(name));
+    const stream = closing(new EventStream("mail", "paid", { connection }));
+    await stream.append({ n: "1" });
+    const place = { queue: "mail", stream: "paid", group: "g", consumer: "c" };
+    await new StreamGroup(openEngine({ connection }), place).create("end");
+    await stream.append({ n: "2" });
+    expect(await stream.groups()).toMatchObject([{ lag: 1 }]);
   });
 
   it("exports and imports a queue with its expiry times", async () => {
