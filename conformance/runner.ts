@@ -103,6 +103,8 @@ async function judgeQueues(port: ConformancePort, scenario: Scenario, trial: Tri
     const { findings } = await inspectQueue(port.engine, queue, {
       overdueMs: Number.MAX_SAFE_INTEGER,
       children: false,
+      // To the server, a scheduler's rule is any text.
+      rules: false,
     });
     for (const { code, key, member, detail } of findings) found.set(code, `${code} ${key} ${member} ${detail}`);
   }
