@@ -270,7 +270,7 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's forms", whyNoChromi
     await open("job", { id: blocked!.id });
     await see("Try now");
     await press("Retry from here");
-    await stage("retry-blocked", "close this and choose Try now");
+    await stage("retry-blocked", "choose Try now on that job's own page");
     await press("Close");
     await open("job", { id: ending!.id });
     await see("Cleaning up");
