@@ -66,8 +66,8 @@ export async function readJobFacts(engine: Engine, job: JobPlace) {
 }
 
 /**
- * `wait:NAME` for each name of a message, `timer:NAME` for each sleep and backoff, and `step:NAME` for each step that can
- * be completed by hand.
+ * `wait:NAME` for each name of a message, `timer:NAME` for each sleep and backoff, and `step:NAME` for each step that
+ * can be completed by hand.
  */
 export function stepFacts(journal: StepJournal): Facts {
   const parts = new Map<string, unknown[]>();

@@ -1,4 +1,4 @@
-/** The checker of the dashboard's dialogs: what Cancel, a rerun, a message and End sleep promise is what then happens. */
+/** Checks that what the dialogs of Cancel, a rerun, a message and End sleep promise is what then happens. */
 
 import { runnerOf } from "../../runner/runner.ts";
 import { generateProgram, type Program, smallerPrograms } from "./generator.ts";
