@@ -93,16 +93,16 @@ export const prefetchScenarios: readonly ScenarioDraft[] = [
   {
     name: "prefetch_long_window",
     contract:
-      "With `I` or `Y`, prefetch is blocked at a job that something waits for, and beside listeners and limits.",
+      "With `I` or `Y`, prefetch is blocked at a job that is awaited or has an alias, and beside listeners and limits.",
     async run(t) {
       const outcome = async (run: readonly string[]) => {
         const { jobs, prefetch } = await claim(t, 0, run);
         return [jobs.length, prefetch];
       };
       for (const inLane of [false, true]) {
-        for (const field of ["wait", "parent"]) {
+        for (const [field, value] of Object.entries({ wait: "0", parent: "0", dedup: "" })) {
           const [, awaited = ""] = inLane ? await addToLanes(t, ["a", "a"]) : await t.enqueuedMany(2);
-          await t.command("HSET", t.key(`job:${awaited}`), field, "0");
+          await t.command("HSET", t.key(`job:${awaited}`), field, value);
           same(await outcome(inLane ? LATER_FROM_LANES : STARTS_LATER), [1, "blocked"], `before a job with ${field}`);
           same(await outcome(FROM_LANES), [1, "granted"], "with a short window");
         }

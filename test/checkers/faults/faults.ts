@@ -64,6 +64,9 @@ export const FAULTS = {
   ],
   "a long window takes an awaited job": [["transition/logic/claim/claim.ts", "job[job.length - 2] === false", "true"]],
   "a long window takes a child": [["transition/logic/claim/claim.ts", "job[job.length - 1] === false", "true"]],
+  "a long window takes a job with a jobId": [
+    ["transition/logic/claim/claim.ts", "? job[PREFETCHED_DEDUP] === false &&", "?"],
+  ],
   "a long window takes jobs beside a limit": [["transition/logic/turn/prefetch.ts", " || claim.isLongWindow", ""]],
   "a long window delays a job with a deadline": [[ACK_DELAY, "attempt.hasDeadline ? 0 :", ""]],
   "a long window exceeds 50 ms": [

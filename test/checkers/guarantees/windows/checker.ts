@@ -1,6 +1,6 @@
 /**
- * Runs a backlog of slow jobs, some of which a caller, a watcher or a parent waits for, while its pace changes. Only the
- * other jobs may get a long window, and no window may leave a slot idle. It needs virtual time.
+ * Runs a backlog of slow jobs while its pace changes. Those with a `jobId`, or that a caller, a watcher or a parent
+ * waits for, get no long window, and no window may leave a slot idle. It needs virtual time.
  */
 
 import type * as Api from "../../../../src/index.ts";
@@ -17,7 +17,7 @@ const JOBS = 360;
 const QUEUE = "q";
 
 /** The caller of a job that is `awaited late` arrives after its claim. */
-const KINDS = ["awaited", "watched", "child", "priority", "deadline", "awaited late"] as const;
+const KINDS = ["awaited", "watched", "child", "named", "priority", "deadline", "awaited late"] as const;
 type Kind = (typeof KINDS)[number] | "plain";
 
 const SETTINGS = ["none", "lanes", "none", "listener", "lanes", "limit", "late listener", "ordered lanes"] as const;
@@ -91,6 +91,7 @@ async function run(program: Program, stage: Stage): Promise<History> {
   for (const [data, { kind }] of jobs.entries()) {
     const opts = {
       ...(setting.endsWith("lanes") && { lane: `tenant-${data % 60}` }),
+      ...(kind === "named" && { jobId: `order-${data}` }),
       ...(kind === "priority" && { priority: 1 }),
       ...(kind === "deadline" && { deadline: "1h" as const }),
     };

@@ -19,6 +19,7 @@ it("slow backlogs keep the bounds of their windows", { timeout: 7_200_000 }, asy
 it.for([
   ["a long window takes an awaited job", "completionsAreReportedInTime"],
   ["a long window takes a child", "completionsAreReportedInTime"],
+  ["a long window takes a job with a jobId", "completionsAreReportedInTime"],
   ["a long window takes jobs beside a limit", "prefetchedJobsStartOrReturnInTime"],
   ["a long window delays a job with a deadline", "completionsAreReportedInTime"],
   ["a long window exceeds 50 ms", "completionsAreReportedInTime"],
