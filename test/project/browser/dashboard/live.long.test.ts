@@ -64,7 +64,7 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's live pages", whyNoC
     const { page, queue, open, see } = await setup();
     await queue.add("send", {}, { lane: "acme" });
     await open("lanes");
-    const button = page.getByRole("button", { name: "Pause lane" });
+    const button = page.getByRole("row", { name: "acme" }).getByRole("button", { name: "Pause lane" });
     await button.hover();
     const place = await button.boundingBox();
 
@@ -83,8 +83,15 @@ describe.skipIf(whyNoChromium())(withReason("the dashboard's live pages", whyNoC
     await engine.command(["SET", "emq:{mail}:dead", "oops"]);
     await open("jobs");
     await stage("damaged-key", "A key of mail has the wrong type");
+    await page.getByRole("link", { name: "Overview" }).click();
+    await stage("damaged-overview", "Cannot read");
+    expect(await page.locator("main").textContent()).not.toContain("WRONGTYPE");
+    const refused = page.waitForResponse(/_api\/queue\?/);
     await page.getByRole("link", { name: "Open the doctor" }).click();
+    expect((await refused).ok()).toBe(false);
     await press("Run check");
+    await stage("damaged-doctor", "Repair");
+    expect(await page.getByText("Could not load this view").count()).toBe(0);
     await press("Repair");
     await modal.getByRole("checkbox").check();
     await submit("Repair");
