@@ -204,7 +204,7 @@ describe.skipIf(whyNoChromium()).each(["Valkey behind a proxy", "embedded"])(
       await press("Retry");
       await eventually(() => count("pending")).toBe(2);
       await open("activity", { queue: "" });
-      for (const text of ["Edit job", "invalid_payload", "operator"]) await see(text);
+      for (const text of ["Edit job", "The payload was not accepted.", "operator"]) await see(text);
     });
 
     it("searches, and changes exactly the confirmed jobs in bulk", async () => {

@@ -49,14 +49,15 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     const reach = (customer: string, state: string) =>
       expect.poll(() => queue.getState(customer), { timeout: 30_000 }).toBe(state);
     const ids: Record<string, string> = {};
-    for (const customer of ["ada", "bob", "cy", "di", "eve", "fay"]) {
+    for (const customer of ["ada", "bob", "cy", "di", "eve", "fay", "gil"]) {
+      // Only Gil's order is undone by this release, so a bulk retry skips it.
+      if (customer === "gil") await asUndoneEarlier({ connection });
       ids[customer] = (await queue.add("order", customer, { jobId: customer })).id;
       await reach(customer, "scheduled");
       await (customer === "fay" ? queue.cancel(customer, "Changed her mind") : queue.send(customer, "approve"));
       await reach(customer, "dead");
     }
-    await asUndoneEarlier({ connection });
-    await queue.send("di", "paid", 5);
+    await queue.send("gil", "paid", 5);
     const url = await serve(dashboard.node);
     const page = await newPage();
     const { see, press, submit } = controls(page);
@@ -80,6 +81,7 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     outage.isOver = true;
 
     await page.goto(`${url}/#/failures`);
+    // Di and Fay have cancelled, so they are in no group.
     await stage("failures", "5 jobs");
     expect(await page.getByText("Changed her mind").count()).toBe(0);
     await page.locator(".entry", { hasText: "Clean-up failed" }).getByRole("button", { name: "Remove" }).click();
@@ -105,9 +107,8 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     await page.getByLabel("Redeliver the messages").check();
     await page.getByRole("button", { name: "Close" }).focus();
     await stage("chosen", "This skips 1 job", "Undone steps run again in 2 jobs");
-    await press("Retry 2 of 3 jobs");
-    await stage("retried", "Skipped 1 job");
-    await press("Close");
+    await submit("Retry 2 of 3 jobs");
+    await stage("retried", "Retried 2 jobs.");
 
     await openJob("eve");
     await press("Remove");
@@ -118,7 +119,15 @@ describe.skipIf(whyNoChromium())(withReason("recovery in the dashboard", whyNoCh
     for (const customer of ["bob", "cy"]) await reach(customer, "completed");
     const refunded = ["charge", "refund"];
     const shipped = [...refunded, "charge", "ship"];
-    expect(ledger).toEqual({ ada: shipped, bob: shipped, cy: shipped, di: refunded, eve: refunded, fay: refunded });
+    expect(ledger).toEqual({
+      ada: shipped,
+      bob: shipped,
+      cy: shipped,
+      di: refunded,
+      eve: refunded,
+      fay: refunded,
+      gil: refunded,
+    });
   });
 
   it("asks before it retries past a refund in a catch block, or removes an order that owes one", async () => {
