@@ -114,7 +114,9 @@ export async function expectAccessible(page: Page, screens = SCREENS): Promise<v
         page.url(),
       )
       .toEqual([]);
-    expect.soft(await page.evaluate("document.documentElement.scrollWidth"), page.url()).toBe(width);
+    // Firefox's vertical scroll bar takes up a part of the width.
+    const withScrollBar = "(({ scrollWidth, clientWidth }) => scrollWidth + innerWidth - clientWidth)";
+    expect.soft(await page.evaluate(`${withScrollBar}(document.documentElement)`), page.url()).toBe(width);
   }
 }
 

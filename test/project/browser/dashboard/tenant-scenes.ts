@@ -72,6 +72,8 @@ export function playTenant(place: Place): void {
     await see("whoever has set it: mail, orders.");
     await submit("Resume lane");
     await world.drain();
+    // The dashboard may have cached the list before the undo ran, and its cache expires on the world's clock.
+    await world.advance("5s");
     await press("Cancel all jobs");
     await stage("tenant-cancel", "schedulers keep adding jobs", "This skips 1 job");
     expect(await page.getByRole("button", { name: "Cancel 0 of 1 job" }).isDisabled()).toBe(true);
