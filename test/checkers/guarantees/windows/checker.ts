@@ -34,7 +34,7 @@ function programOf(seed: number) {
     seed,
     slots,
     setting: SETTINGS[seed % SETTINGS.length],
-    trouble: TROUBLES[seed % TROUBLES.length],
+    trouble: TROUBLES[seed % TROUBLES.length]!,
     /** The trouble and a late listener come with the start of this job. */
     troubledJob: int(200, 260),
     jobs: Array.from({ length: JOBS }, () => ({ kind: kindOf(), ms: int(meanMs / 2, 1.5 * meanMs) })),
@@ -135,14 +135,14 @@ async function run(program: Program, stage: Stage): Promise<History> {
     },
   };
   const handler = async ({ id, data }: Api.WorkerJob) => {
-    const { kind, ms } = jobs[data as number];
+    const { kind, ms } = jobs[data as number]!;
     const own: Run = { kind, startedAt: now() };
     endHold(id, true);
     runs.set(id, own);
     if (kind === "awaited late") waitFor(id);
     if (history.runs.push(own) === program.troubledJob) {
-      stage.after(1, troubles[trouble]);
-      if (setting === "late listener") stage.after(0, listen);
+      stage.after(1, () => void troubles[trouble]());
+      if (setting === "late listener") stage.after(0, () => void listen());
     }
     await sleep(isQuick ? 1 : ms);
     if (now() < hangsUntil) await sleep(hangsUntil - now() + ms);

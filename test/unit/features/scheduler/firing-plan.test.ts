@@ -9,7 +9,6 @@ import {
   policyOf,
 } from "../../../../src/features/scheduler/firing-plan.ts";
 import { Recurrence, type RecurrenceRule } from "../../../../src/features/scheduler/recurrence.ts";
-import type { DueRepeat } from "../../../../src/features/scheduler/repeat-commands.ts";
 import { ENDED_AT } from "../../../../src/protocol/shared-values.ts";
 
 const HOUR = 3_600_000;
@@ -25,7 +24,7 @@ interface Case {
 }
 
 function decide(rule: RecurrenceRule, { nowMs, policy = {}, dueAtMs = at(0), untilMs }: Case) {
-  return firingDecision({ dueAtMs, untilMs } as DueRepeat, { recurrence: new Recurrence(rule), policy, nowMs });
+  return firingDecision({ dueAtMs, untilMs }, { recurrence: new Recurrence(rule), policy, nowMs });
 }
 
 const missed = (count: number, hour: number) => ({ count, slotAtMs: at(hour), why: "missed" });
