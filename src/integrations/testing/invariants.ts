@@ -36,6 +36,8 @@ export async function checkInvariants(
   const { findings } = await inspectQueue(engine, queue, {
     overdueMs: Number.MAX_SAFE_INTEGER,
     children: false,
+    // To the keyspace, a scheduler's rule is any text.
+    rules: false,
     idle: options.idle === true,
     strict: options.foreign !== true,
   });
