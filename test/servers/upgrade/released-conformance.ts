@@ -28,8 +28,8 @@ function allowingNewArguments(scenario: Scenario, oldCommands: typeof VERBS): Sc
 }
 
 /**
- * `refuse_values` sends one more than each maximum. Sends one more than the current maximum instead, and a word in
- * place of an empty pause, which now lifts one.
+ * `refuse_values` sends one more than each maximum. Sends one more than the current maximum instead, a word in
+ * place of an empty pause, which now lifts one, and a brace in place of an empty lane, which now means the whole queue.
  */
 function withCurrentBounds(scenario: Scenario, oldCommands: typeof VERBS): Scenario {
   if (scenario.name !== "refuse_values") return scenario;
@@ -37,6 +37,7 @@ function withCurrentBounds(scenario: Scenario, oldCommands: typeof VERBS): Scena
     const rejection = trial.rejection.bind(trial);
     trial.rejection = (command, keys, args) => {
       if (command === "PADJUST" && args[0] === "") return rejection(command, keys, args.with(0, "never"));
+      if (command === "LANEJOBS" && args[0] === "") return rejection(command, keys, args.with(0, "{"));
       const beyond = (commands: typeof VERBS, at: number) => String(Number(commands[command].args[at]?.max) + 1);
       return rejection(
         command,
