@@ -73,6 +73,7 @@ export const FAULTS = {
     ["features/worker/claim/prefetch-size.ts", "LONG_WINDOW_MS_MAX = 50", "LONG_WINDOW_MS_MAX = 99"],
   ],
   "a long delay holds later reports": [[ACK_DELAY, " && this.#endsAt <= now + delayMs", ""]],
+  "the last job of a backlog waits for others": [[TURN_LOOP, "this.#leased.running > 0 && ackDelay", "ackDelay"]],
   "starts are announced late": [[ACK_DELAY, "ACK_DELAY_MS_MAX = 5", "ACK_DELAY_MS_MAX = 50"]],
   "prefetched jobs wait for hung handlers": [[START_BUFFER, "if (isOnTime && ", "if (false && "]],
   "prefetched jobs start after a blocked event loop": [[START_BUFFER, "now >= attempt.startBy ||", ""]],

@@ -181,6 +181,10 @@ const RULES = {
       if (ms > mostMs) yield `A job that is ${kind} was reported after ${ms} ms.`;
     }
   },
+  *theLastCompletionWaitsForNone(_: Program, history: History) {
+    const { endedAt, reportedAt } = history.runs.reduce((last, one) => (one.endedAt >= last.endedAt ? one : last));
+    if (msBetween(history, endedAt, reportedAt) > 5) yield `The last job was reported ${reportedAt - endedAt} ms late.`;
+  },
   *startsAreAnnouncedInTime(_: Program, history: History) {
     for (const { startedAt, announcedAt = startedAt } of history.runs)
       if (msBetween(history, startedAt, announcedAt) > 5) yield `A start was ${announcedAt - startedAt} ms old.`;

@@ -24,6 +24,7 @@ it.for([
   ["a long window delays a job with a deadline", "completionsAreReportedInTime"],
   ["a long window exceeds 50 ms", "completionsAreReportedInTime"],
   ["a long delay holds later reports", "completionsAreReportedInTime"],
+  ["the last job of a backlog waits for others", "theLastCompletionWaitsForNone"],
   ["starts are announced late", "startsAreAnnouncedInTime"],
   ["prefetched jobs wait for hung handlers", "prefetchedJobsStartOrReturnInTime"],
   ["prefetched jobs start after a blocked event loop", "prefetchedJobsStartOrReturnInTime"],

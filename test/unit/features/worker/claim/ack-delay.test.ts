@@ -1,6 +1,6 @@
 /** Completions that wait for the next claim: what that saves, and where it must not happen. */
 
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { ACK_DELAY_MS_MAX } from "../../../../../src/features/worker/claim/ack-delay.ts";
 import { QUEUE, WorkerFixture } from "../worker-fixture.ts";
 
@@ -99,4 +99,46 @@ it("sends a delayed completion as soon as the worker pauses", async () => {
   await world.settle();
   expect(await world.counts()).toMatchObject({ active: 1 });
   await world.closeAll();
+});
+
+describe("the end of a slow backlog", () => {
+  const SLOTS = 20;
+  const BACKLOG = 300;
+
+  /** Calls `onEnd` with the number of handlers that have yet to end. */
+  async function backlog(onEnd: (left: number, world: WorkerFixture) => void = () => {}) {
+    const world = new WorkerFixture();
+    for (let data = 0; data < BACKLOG; data++) await world.add({ data });
+    const runs = new Map<number, { startedAt: number; endedAt?: number; reportedAt?: number }>();
+    const ended: number[] = [];
+    const handler = async ({ data }: { data: number }) => {
+      runs.set(data, { startedAt: world.elapsedMs });
+      await world.pause(100 + ((data * 67) % 201));
+      runs.get(data).endedAt = world.elapsedMs;
+      onEnd(BACKLOG - ended.push(data), world);
+    };
+    world.worker(handler, { concurrency: SLOTS }).on("completed", ({ data }) => {
+      runs.get(data).reportedAt = world.elapsedMs;
+    });
+    await world.advance(5000);
+    await world.closeAll();
+    return { runs, last: ended.slice(-SLOTS).map((data) => runs.get(data)) };
+  }
+
+  it("shares its calls too, and is reported when its last handler ends", async () => {
+    const { last } = await backlog();
+    expect(new Set(last.map(({ reportedAt }) => reportedAt)).size).toBeLessThanOrEqual(SLOTS / 3);
+    expect(Math.max(...last.map(({ endedAt, reportedAt }) => reportedAt - endedAt))).toBeLessThanOrEqual(50);
+    expect(last.at(-1).reportedAt).toBe(last.at(-1).endedAt);
+  });
+
+  it("starts a new job at once in the first slot that it frees", async () => {
+    let addedAt = Number.NaN;
+    const { runs } = await backlog((left, world) => {
+      if (left !== SLOTS - 1) return;
+      addedAt = world.elapsedMs + 1;
+      void world.pause(1).then(() => world.add({ data: BACKLOG }));
+    });
+    expect(runs.get(BACKLOG).startedAt).toBe(addedAt);
+  });
 });
