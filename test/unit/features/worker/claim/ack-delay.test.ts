@@ -103,19 +103,18 @@ it("sends a delayed completion as soon as the worker pauses", async () => {
 
 describe("the end of a slow backlog", () => {
   const SLOTS = 20;
-  const BACKLOG = 300;
 
   /** Calls `onEnd` with the number of handlers that have yet to end. */
-  async function backlog(onEnd: (left: number, world: WorkerFixture) => void = () => {}) {
+  async function backlog(jobs: number, onEnd: (left: number, world: WorkerFixture) => void = () => {}) {
     const world = new WorkerFixture();
-    for (let data = 0; data < BACKLOG; data++) await world.add({ data });
+    for (let data = 0; data < jobs; data++) await world.add({ data });
     const runs = new Map<number, { startedAt: number; endedAt?: number; reportedAt?: number }>();
     const ended: number[] = [];
     const handler = async ({ data }: { data: number }) => {
       runs.set(data, { startedAt: world.elapsedMs });
       await world.pause(100 + ((data * 67) % 201));
       runs.get(data).endedAt = world.elapsedMs;
-      onEnd(BACKLOG - ended.push(data), world);
+      onEnd(jobs - ended.push(data), world);
     };
     world.worker(handler, { concurrency: SLOTS }).on("completed", ({ data }) => {
       runs.get(data).reportedAt = world.elapsedMs;
@@ -126,19 +125,19 @@ describe("the end of a slow backlog", () => {
   }
 
   it("shares its calls too, and is reported when its last handler ends", async () => {
-    const { last } = await backlog();
+    const { last } = await backlog(300);
     expect(new Set(last.map(({ reportedAt }) => reportedAt)).size).toBeLessThanOrEqual(SLOTS / 3);
     expect(Math.max(...last.map(({ endedAt, reportedAt }) => reportedAt - endedAt))).toBeLessThanOrEqual(50);
     expect(last.at(-1).reportedAt).toBe(last.at(-1).endedAt);
   });
 
-  it("starts a new job at once in the first slot that it frees", async () => {
+  it.each([300, 301, 302])("starts a new job at once in the first slot that %i jobs free", async (jobs) => {
     let addedAt = Number.NaN;
-    const { runs } = await backlog((left, world) => {
+    const { runs } = await backlog(jobs, (left, world) => {
       if (left !== SLOTS - 1) return;
       addedAt = world.elapsedMs + 1;
-      void world.pause(1).then(() => world.add({ data: BACKLOG }));
+      void world.pause(1).then(() => world.add({ data: jobs }));
     });
-    expect(runs.get(BACKLOG).startedAt).toBe(addedAt);
+    expect(runs.get(jobs).startedAt).toBe(addedAt);
   });
 });
