@@ -51,6 +51,20 @@ function sparesKeptJob({ stored, lastSeen }: Difference): boolean {
   });
 }
 
+/** Whether only the release has given an age to dead jobs that have not finished their clean-up. */
+function agesFailedCleanUp({ outcomes, stored, lastSeen }: Difference): boolean {
+  const owesUndos = (id: string) =>
+    [...lastSeen].some(([key, job]) => key.endsWith(`job:${id}`) && (job["clean_up"] ?? "done") !== "done");
+  const isAge = ({ name, changed, current }: KeyDifference) =>
+    name === "expiry" && changed.every((id) => owesUndos(id) && !(id in current));
+  return outcomes.length === 0 && stored.every(isAge);
+}
+
+/** Whether spared jobs have put a count behind, so that it deletes later jobs in their place. */
+function trimsBehindSpared({ outcomes, stored }: Difference): boolean {
+  return outcomes.length === 0 && stored.some(({ name }) => /^gindex:counted(?:_dead)?$/.test(name));
+}
+
 /** The keys with a rate's usage. */
 const USAGE_KEY = /(?:^|:)(?:rate|g:.*:usage|permits:usage)$/s;
 
@@ -74,16 +88,23 @@ function readsRollingUsage({ command, lastSeen }: Difference): boolean {
   );
 }
 
+/** Whether a limiter's caller is told to wait for a `sliding` rate, whose earlier starts faded in the release. */
+function waitsForSliding({ args, command, outcomes }: Difference): boolean {
+  return ["POFFER", "PTAKE"].includes(command) && args.includes("sliding") && outcomes.includes("reply");
+}
+
 /** Whether new data has met a job that had started, so that the release has reused its ID. */
 function replacesStartedJob({ args, command, stored, lastSeen }: Difference): boolean {
   const modeOf = (key: string, fields: Entries) => (/:(?:repeat|cron):/.test(key) ? Object.values(fields) : []);
+  const isNamedByDeduplication = (job: string) =>
+    stored.some(({ name, released }) => name.startsWith("de:") && `job:${released["0"]}` === job);
   const values = command.startsWith("FIRE") ? [...lastSeen].flatMap(([key, fields]) => modeOf(key, fields)) : args;
   return (
     ["replace", "debounce", "latest", "follow"].some((mode) => values.includes(mode)) &&
     stored.some(
       ({ name, before, released }) =>
         /^job:\w+$/.test(name) &&
-        before["dedup"] !== undefined &&
+        (before["dedup"] !== undefined || isNamedByDeduplication(name)) &&
         before["attempts"] !== "0" &&
         released["deferred"] === before["attempts"],
     )
@@ -109,6 +130,7 @@ function retriesAtFront({ stored, lastSeen }: Difference): boolean {
 export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   // One entry per changed rule, named by a sentence that states it.
   "A window is rolling, and a rate's usage carries over": (call) => writesRollingUsage(call) || readsRollingUsage(call),
+  "A `sliding` rate is a rolling window too": waitsForSliding,
   "New data for a job that has started gets a new ID": replacesStartedJob,
   "A job that runs out of attempts or crashes holds its ordered lane": beginsHold,
   "A retried job goes first in its ordered lane": retriesAtFront,
@@ -122,6 +144,8 @@ export const CHANGED_RULES: Readonly<Record<string, (difference: Difference) => 
     difference.reply !== 2 &&
     difference.stored.some(({ released }) => released["skip_why"] === "backlog"),
   "A job that is kept by `false` or an age outlasts a count, and an age that has since been raised": sparesKeptJob,
+  "No age deletes a failed clean-up": agesFailedCleanUp,
+  "A count reaches the jobs behind those that it spares": trimsBehindSpared,
 };
 
 /** Keys, or their fields, that only the current transitions write. Everything else about the call must be equal. */
