@@ -3,6 +3,7 @@
  * its files are on a Linux file system.
  */
 
+import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -157,6 +158,36 @@ describe.skipIf(whyNot)(withReason("under Wine", whyNot), () => {
     expect((await cli("result", "mail", "order-1", "--wait").ended).output).toMatch(/^dead .*broken/);
     expect(await cli("retry", "mail", "order-1").ended).toMatchObject({ code: 0 });
     await application.printed(/ran fragile/);
+  });
+
+  it("history outlives a kill, and a command erases a tenant from it beside the application", async () => {
+    const history = tempFolder();
+    const { program, cli } = setup({ ECHOMQ_HISTORY: `sqlite:${windowsPath(join(history, "my history.db"))}` });
+    const prelude = `${IMPORTS}
+      import { defineQueue } from "echomq";
+      const mail = defineQueue("mail", { jobs: { welcome: {} }, history: { age: "1d" } });
+      const queue = new Queue(mail);`;
+    const startWorker = 'await new Worker(mail, () => "sent").waitUntilReady();';
+    const isStored = (text: string) => spawnSync("grep", ["-rq", text, history]).status === 0;
+    const killed = program(`${prelude} ${startWorker}
+      for (const user of ["ada", "bob"])
+        await queue.addAndWait("welcome", user + "@example.com", { opts: { jobId: user, tags: [user] } });
+      console.log("done");`);
+    await killed.printed(/done/);
+    killed.signal("SIGKILL");
+    await killed.ended;
+
+    const application = program(`${prelude} ${startWorker} console.log("open");`);
+    await application.printed(/open/);
+    await until(() => isStored("ada@") && isStored("bob@"));
+    expect(await cli("across", "erase", "--tag", "ada", "--yes").ended).toMatchObject({ code: 0 });
+    application.signal("SIGKILL");
+    await application.ended;
+
+    expect({ ada: isStored("ada@"), bob: isStored("bob@") }).toEqual({ ada: false, bob: true });
+    const { ended } = program(`${prelude}
+      for (const user of ["ada", "bob"]) console.log((await queue.getJob(user))?.data);`);
+    expect(await ended).toEqual({ code: 0, output: "undefined\nbob@example.com\n" });
   });
 
   it("a dashboard and a waiting command that start first let the application in, and attach", async () => {
