@@ -14,9 +14,10 @@ const PATHS = SECTION.split(/^### /m)
     return { title: text.split("\n")[0], items, pages };
   });
 
-it("there is a path for each of four applications", () => {
+it("there is a path for each of five applications", () => {
   expect(PATHS.map(({ title }) => title)).toEqual([
     "Jobs for several tenants",
+    "An integration backend",
     "Money and approvals",
     "A workflow with Python jobs",
     "An AI agent",
@@ -38,6 +39,6 @@ describe.each(PATHS)("$title", ({ items, pages }) => {
   });
 
   it("names only whole pages", () => {
-    expect(items.filter((item) => !/^\[.+\]\([^#]+\.md\)$/.test(item))).toEqual([]);
+    expect(items.filter((item) => !/^\[.+\]\([^#]+\.md\)(?:, [^[]+)?$/.test(item))).toEqual([]);
   });
 });
