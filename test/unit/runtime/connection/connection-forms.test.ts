@@ -39,6 +39,13 @@ it.each(WITH_PASSWORD)("reads %j, and hides its password in output", (text) => {
   expect(safeUrl(text)).not.toContain("cret");
 });
 
+it("reads the sentinels' login from a URL, which is all that the CLI takes, and hides it in output", () => {
+  const url = "valkey-sentinel://db.test:6380/main?sentinelUsername=app&sentinelPassword=s3+cret=&sentinelTls=true";
+  const login = { sentinelUsername: "app", sentinelPassword: "s3+cret=", sentinelTls: true };
+  expect(read(url)).toEqual(settingsOf({ sentinels: [PLAIN], name: "main", ...login }));
+  expect(safeUrl(url)).not.toContain("cret");
+});
+
 it.each<[string | object, object]>([
   ["db.test:6380", PLAIN],
   ["tcp://db.test:6380", PLAIN],
