@@ -87,7 +87,8 @@ async function readFlows(
 /** Leaves out the groups of jobs in which none has children, so that a request gets past 200,000 such jobs. */
 async function withoutChildless({ engine }: Services, { queue, state }: PageRequest<State>, page: Place[]) {
   const [keys, keyOf] = [new QueueKeys(queue.name), state === "dead" ? childrenKey : dependenciesKey];
-  const groups = Map.groupBy(page, (_, at) => Math.floor(at / PROBED_TOGETHER));
+  const jobs = page.filter(({ id }) => isValidId(id));
+  const groups = Map.groupBy(jobs, (_, at) => Math.floor(at / PROBED_TOGETHER));
   const kept = await readEach([...groups.values()], async (group) =>
     (await engine.command(["EXISTS", ...group.map(({ id }) => keyOf(keys.row(id)))])) === 0 ? [] : group,
   );
