@@ -63,7 +63,10 @@ class SentinelAnswers:
         if not self._answers or former == (self._announced() or self._verdict(self._answers).primary):
             self._switched_to, self._trusted_until = primary, time.monotonic() + SWITCH_TRUST_SECONDS
             self._sentinels.sort(key=lambda each: each != sentinel)
-        self._answers[sentinel] = self._answers.get(sentinel, Answer(primary, 0))._replace(primary=primary)
+        self._answers[sentinel] = Answer(primary, self._answers.get(sentinel, Answer(primary, 0)).epoch)
+
+    def is_promoting(self, sentinel: Address) -> bool:
+        return sentinel in self._answers and self._answers[sentinel].is_promoting
 
     def note_unusable(self, primary: Address) -> None:
         """Lets another server win the next tie, because this one is unreachable or a replica."""

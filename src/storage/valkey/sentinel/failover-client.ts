@@ -13,10 +13,8 @@ import { timeoutAfter } from "../../../core/support/timeout-after.ts";
 import type { Client, Session, SessionEvents, SocketRole } from "../client-types.ts";
 import { type Address, addressText } from "../cluster/address.ts";
 import { InputGate } from "./input-gate.ts";
+import { HOLD_MS_MAX } from "./sentinel-answers.ts";
 import type { FailoverListener, SentinelWatch } from "./sentinel-watch.ts";
-
-/** Longest hold when no outcome is announced, in ms. Below the default command timeout, so held calls survive it. */
-export const HOLD_MS_MAX = 4000;
 
 interface Socket {
   readonly role: SocketRole;

@@ -38,7 +38,7 @@ export class PrimaryLookup {
     this.#options = options;
   }
 
-  /** Rejects with the last sentinel's reason if none names a primary. */
+  /** Rejects with the last sentinel's reason if none names a primary, and during a failover. */
   async find(): Promise<Address> {
     const { answers, clock, name } = this.#options;
     if (answers.announced !== undefined) return answers.announced;
@@ -60,6 +60,8 @@ export class PrimaryLookup {
     lastWait?.cancel();
     const primary = answers.conclude(voters);
     if (primary === undefined) throw reason;
+    // The old primary would accept writes, and then discard them.
+    if (answers.announced === undefined && answers.isFailingOver) throw new Error("a failover is in progress");
     return primary;
   }
 

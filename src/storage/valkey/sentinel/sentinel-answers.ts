@@ -14,6 +14,9 @@ import type { SentinelAnswer } from "./sentinel-question.ts";
 /** How long an announcement counts for more than any answer, in ms. Sentinels tell each other within two seconds. */
 export const SWITCH_TRUST_MS = 4000;
 
+/** Longest hold when no outcome is announced, in ms. Below the default command timeout, so held calls survive it. */
+export const HOLD_MS_MAX = 4000;
+
 interface Verdict {
   readonly primary: Address;
   readonly votes: number;
@@ -25,10 +28,14 @@ interface Verdict {
 export class SentinelAnswers {
   /** Called for an announcement that counts, and when a new answer makes it clear which server is the primary. */
   onSwitch: (primary: Address) => void = () => {};
+  /** Called when an answer shows a failover whose announcement was missed. */
+  onMissedStart: () => void = () => {};
   readonly #clock: Clock;
   readonly #answers = new Map<Address, SentinelAnswer>();
   /** Each sentinel's last announcement. */
   readonly #announcements = new Map<Address, Address>();
+  /** The sentinels that lead a failover, and since when that is known. */
+  readonly #leadsSince = new Map<Address, number>();
   #sentinels: readonly Address[];
   #lastSwitch: { readonly primary: Address; readonly at: number } | undefined;
 
@@ -48,6 +55,15 @@ export class SentinelAnswers {
     return last !== undefined && Math.abs(this.#clock.now() - last.at) < SWITCH_TRUST_MS ? last.primary : undefined;
   }
 
+  /** Whether a replica is about to be promoted. A failover that takes too long is no reason to wait any more. */
+  get isFailingOver(): boolean {
+    return this.#leadsSince.values().some((since) => Math.abs(this.#clock.now() - since) < HOLD_MS_MAX);
+  }
+
+  noteStart(sentinel: Address): void {
+    this.#leadsSince.set(sentinel, this.#clock.now());
+  }
+
   /**
    * Call this before asking a sentinel, and the result with its answer. An announcement may be handled first, even one
    * that followed on the same socket. The answer is then ignored, because it is older.
@@ -55,7 +71,11 @@ export class SentinelAnswers {
   expectAnswer(sentinel: Address): (answer: SentinelAnswer | undefined) => void {
     const before = this.#announcements.get(sentinel);
     return (answer) => {
-      if (answer !== undefined && this.#announcements.get(sentinel) === before) this.#note(sentinel, answer);
+      if (answer === undefined || this.#announcements.get(sentinel) !== before) return;
+      this.#note(sentinel, answer);
+      if (answer.isPromoting !== true || this.#leadsSince.has(sentinel)) return;
+      this.noteStart(sentinel);
+      this.onMissedStart();
     };
   }
 
@@ -103,6 +123,7 @@ export class SentinelAnswers {
   }
 
   #note(sentinel: Address, answer: SentinelAnswer): void {
+    if (answer.isPromoting !== true) this.#leadsSince.delete(sentinel);
     if (this.#names(sentinel, answer.primary) && Object.is(this.#answers.get(sentinel)?.epoch, answer.epoch)) return;
     this.#answers.set(sentinel, answer);
     const verdict = this.#verdict(new Set(this.#answers.keys()));

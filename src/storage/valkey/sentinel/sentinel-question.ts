@@ -10,7 +10,12 @@ export interface SentinelAnswer {
   readonly primary: Address;
   /** Its `config-epoch`, which each failover raises. It is `NaN` if the sentinel refuses to tell. */
   readonly epoch: number;
+  /** Whether it leads a failover, and has yet to see the promotion. It names the old primary until then. */
+  readonly isPromoting?: boolean;
 }
+
+/** The values of `failover-state` between the election of a leader and the promotion. */
+const PROMOTING = new Set<Reply | undefined>(["select_slave", "send_slaveof_noone", "wait_promotion"]);
 
 /**
  * Resolves to `undefined` if the sentinel knows no such primary.
@@ -28,7 +33,10 @@ export async function askSentinel(
     runCommand(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", bytesOf(name)]),
   ]);
   const primary = addressOf(address);
-  return primary && { primary, epoch: epochOf(fields ?? null) };
+  const list = Array.isArray(fields) ? (fields as readonly Reply[]) : [];
+  const field = (wanted: string) => list.find((_, at) => at % 2 === 1 && list[at - 1] === wanted);
+  const epoch = Number(field("config-epoch"));
+  return primary && { primary, epoch, isPromoting: PROMOTING.has(field("failover-state")) };
 }
 
 /** Reads a host and a port from the start of a list. */
@@ -36,9 +44,4 @@ export function addressOf(reply: Reply): Address | undefined {
   if (!Array.isArray(reply)) return undefined;
   const [host, port] = reply as readonly Reply[];
   return typeof host === "string" && Number.isInteger(Number(port)) ? { host, port: Number(port) } : undefined;
-}
-
-function epochOf(fields: Reply): number {
-  const list = Array.isArray(fields) ? (fields as readonly Reply[]) : [];
-  return Number(list.find((_, at) => at % 2 === 1 && list[at - 1] === "config-epoch"));
 }

@@ -4,8 +4,8 @@ import { expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { Call, commandHead } from "../../../../../src/storage/valkey/call/call.ts";
 import type { SessionEvents } from "../../../../../src/storage/valkey/client-types.ts";
-import { FailoverClient, HOLD_MS_MAX } from "../../../../../src/storage/valkey/sentinel/failover-client.ts";
-import { SentinelAnswers } from "../../../../../src/storage/valkey/sentinel/sentinel-answers.ts";
+import { FailoverClient } from "../../../../../src/storage/valkey/sentinel/failover-client.ts";
+import { HOLD_MS_MAX, SentinelAnswers } from "../../../../../src/storage/valkey/sentinel/sentinel-answers.ts";
 import { SentinelWatch } from "../../../../../src/storage/valkey/sentinel/sentinel-watch.ts";
 import { FakeSession } from "../fake-session.ts";
 
@@ -90,6 +90,28 @@ it("does not return to the old primary if it reads a sentinel's answer and its a
   renewed.events.onMessage("+switch-master", "main a 1 b 1");
   await ports.clock.advance(0);
   expect(answers.announced).toEqual({ host: "b", port: 1 });
+});
+
+it.each([
+  { state: "wait_promotion", isHeld: true },
+  { state: "reconf_slaves", isHeld: false },
+])("takes a failover's state $state from the answer to its subscription", async ({ state, isHeld }) => {
+  const { ports, sockets, subscribers, canSend } = await setup();
+  sockets[0]?.events.onOpen();
+  const renewed = subscribers.at(-1)!;
+  renewed.events.onOpen();
+  renewed.reply(["config-epoch", "0", "failover-state", state]);
+  renewed.reply(["a", "1"]);
+  await ports.clock.advance(0);
+  expect(canSend()).toBe(!isHeld);
+});
+
+it("does not wait again for a failover that has outlasted its hold", async () => {
+  const { ports, announce, answers } = await setup();
+  announce("+elected-leader", "master main a 1");
+  await ports.clock.advance(HOLD_MS_MAX);
+  answers.expectAnswer(answers.sentinels[1]!)({ primary: { host: "a", port: 1 }, epoch: 0, isPromoting: true });
+  expect(answers.isFailingOver).toBe(false);
 });
 
 it("stays connected while a lagging sentinel catches up", async () => {
