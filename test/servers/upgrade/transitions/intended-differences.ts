@@ -97,7 +97,7 @@ function waitsForSliding({ args, command, outcomes }: Difference): boolean {
 function replacesStartedJob({ args, command, stored, lastSeen }: Difference): boolean {
   const modeOf = (key: string, fields: Entries) => (/:(?:repeat|cron):/.test(key) ? Object.values(fields) : []);
   const isNamedByDeduplication = (job: string) =>
-    stored.some(({ name, released }) => name.startsWith("de:") && `job:${released["0"]}` === job);
+    stored.some(({ name, released }) => name.startsWith("de:") && released["0"] === job.slice("job:".length));
   const values = command.startsWith("FIRE") ? [...lastSeen].flatMap(([key, fields]) => modeOf(key, fields)) : args;
   return (
     ["replace", "debounce", "latest", "follow"].some((mode) => values.includes(mode)) &&

@@ -126,7 +126,7 @@ describe("the end of a slow backlog", () => {
 
   it("shares its calls too, and is reported when its last handler ends", async () => {
     const { last } = await backlog(300);
-    expect(new Set(last.map(({ reportedAt }) => reportedAt)).size).toBeLessThanOrEqual(SLOTS / 3);
+    expect(new Set(last.map(({ reportedAt }) => Number(reportedAt))).size).toBeLessThanOrEqual(SLOTS / 3);
     expect(Math.max(...last.map(({ endedAt, reportedAt }) => reportedAt - endedAt))).toBeLessThanOrEqual(50);
     expect(last.at(-1).reportedAt).toBe(last.at(-1).endedAt);
   });
